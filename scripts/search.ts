@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { builtInSocket, endBuiltInEngine } from '../src/core/docker/connection/built-in-engine';
-import { listTopologyContainers } from '../src/core/docker/containers/containers';
+import { listTopologyContainers } from '../src/core/docker/containers/list-containers';
 import { LABEL } from '../src/core/docker/labels';
 import { listTopologyVolumes } from '../src/core/docker/volumes/volumes';
 import { removeByLabel } from '../src/topologies/removal/remove-topology';

@@ -1,8 +1,9 @@
 import { Failure } from './model/failure';
 import { isRoleName, namesOf } from './model/node-names';
+import { isPaused } from './model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from './model/snapshot';
 import { text } from './model/text';
-import { findNodeByName, hasContainer, isPaused, observedRole } from './model/topology';
+import { findNodeByName, hasContainer, observedRole } from './model/topology';
 
 /**
  * Finds a node by one of its names, or the first that has the role `master`, `replica` or `sentinel`.

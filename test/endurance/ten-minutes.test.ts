@@ -1,8 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
+import { selfPeer } from '../../src/core/model/cluster-facts';
 import { keySlot } from '../../src/core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { render } from '../../src/core/model/text';
-import { observedRole, selfPeer } from '../../src/core/model/topology';
+import { observedRole } from '../../src/core/model/topology';
 import { Watch } from '../fixtures/findings-watch';
 import { Fixture } from '../fixtures/fixture';
 import { SERVERS } from '../fixtures/variants';

@@ -9,9 +9,10 @@ import {
 import type { AssistantTool } from '../../src/api/core/tool';
 import { drillTool, failOverTool, repairTool, reshardTool } from '../../src/api/tools';
 import { createTool, removeTool } from '../../src/api/topologies/lifecycle-tools';
+import { ownSlots } from '../../src/core/model/cluster-facts';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import { observedRole, ownSlots } from '../../src/core/model/topology';
+import { observedRole } from '../../src/core/model/topology';
 import type { TestApi } from '../../src/extension';
 import { whenInvoked } from '../../src/ui/core/assistant-tools';
 import { eventually } from './eventually';

@@ -2,8 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from 'ioredis';
 import { expect, onTestFinished } from 'vitest';
+import { ownSlots } from '../../src/core/model/cluster-facts';
 import { countSlots } from '../../src/core/model/slot-ranges';
-import { observedRole, ownSlots } from '../../src/core/model/topology';
+import { observedRole } from '../../src/core/model/topology';
 import { requireContainerAddresses } from '../lab/container-addresses';
 import { Dashboard } from './dashboard';
 import { fillCluster } from './fill-cluster';

@@ -1,10 +1,11 @@
 // @module-tag release
 import { expect } from 'vitest';
+import { ownSlots } from '../../src/core/model/cluster-facts';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import { keyInSlots } from '../../src/core/model/slots/key-slot';
 import { openSlots } from '../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
-import { observedRole, ownSlots } from '../../src/core/model/topology';
+import { observedRole } from '../../src/core/model/topology';
 import { Dashboard } from './dashboard';
 import { eventually } from './eventually';
 import { fillCluster } from './fill-cluster';

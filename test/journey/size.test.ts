@@ -1,6 +1,7 @@
 // @module-tag release
 import { expect } from 'vitest';
-import { observedRole, ownSlots } from '../../src/core/model/topology';
+import { ownSlots } from '../../src/core/model/cluster-facts';
+import { observedRole } from '../../src/core/model/topology';
 import { Dashboard } from './dashboard';
 import { journey } from './journey';
 import { seeRow } from './tree';

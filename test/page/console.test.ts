@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { selfPeer } from '../../src/core/model/cluster-facts';
 import { text } from '../../src/core/model/text';
-import { selfPeer } from '../../src/core/model/topology';
 import { type ConsoleEntry, warning } from '../../src/learn/console/entry';
 import { HANDOUT } from '../lab/handout';
 import { loadAxe, violations } from './axe';

@@ -1,5 +1,6 @@
 import { peerReportOn } from '../../src/core/model/answers/peer-reports';
 import { capabilities, nodeCapabilities, shownRole } from '../../src/core/model/capabilities';
+import { ownSlots } from '../../src/core/model/cluster-facts';
 import { isBeingWired } from '../../src/core/model/exercise-steps';
 import { formatBytes } from '../../src/core/model/format';
 import { describeNode, unusualState } from '../../src/core/model/health/describe';
@@ -7,7 +8,7 @@ import { exitCodeOf } from '../../src/core/model/health/outage';
 import { nameWithin } from '../../src/core/model/node-names';
 import { countSlots } from '../../src/core/model/slot-ranges';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
-import { addressOf, lagBytes, masterOf, observedRole, ownSlots } from '../../src/core/model/topology';
+import { addressOf, lagBytes, masterOf, observedRole } from '../../src/core/model/topology';
 import { keyMark } from '../console/key-path';
 import { localize, number, t } from '../l10n';
 import { openPlan } from '../migration/draft';

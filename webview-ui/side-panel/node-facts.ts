@@ -1,9 +1,10 @@
 import { machineOf, type Published, publishedAt } from '../../src/core/model/addresses/addresses';
+import { selfPeer } from '../../src/core/model/cluster-facts';
 import { formatBytes, formatDuration, shortId } from '../../src/core/model/format';
 import { countSlots, formatSlots } from '../../src/core/model/slot-ranges';
 import type { Answer, NodeSnapshot } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
-import { addressOf, lagBytes, masterOf, seenByMaster, selfPeer } from '../../src/core/model/topology';
+import { addressOf, lagBytes, masterOf, seenByMaster } from '../../src/core/model/topology';
 import { clock, localizeAll, number, t } from '../l10n';
 import { roleWord, stateWords } from '../node-table';
 import type { Scene } from '../state/scene';

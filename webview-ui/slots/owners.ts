@@ -1,9 +1,10 @@
+import { slotsElsewhere } from '../../src/core/model/cluster-facts';
 import { hidesFindings, isBeingWired } from '../../src/core/model/exercise-steps';
 import type { SlotRange } from '../../src/core/model/slot-ranges';
 import { SLOT_COUNT } from '../../src/core/model/slot-ranges';
 import { slotOwners } from '../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, OpenSlot, TopologySnapshot } from '../../src/core/model/snapshot';
-import { leaderOf, slotsElsewhere } from '../../src/core/model/topology';
+import { leaderOf } from '../../src/core/model/topology';
 import type { Scene } from '../state/scene';
 
 /** `unassigned`: not served, but no error, because assigning them is a step of an exercise or an operation. */

@@ -1,4 +1,5 @@
 import { plainNextStart } from '../../compose/projects/plain-next-start';
+import { ownSlots } from '../../core/model/cluster-facts';
 import { type Split, splitOf } from '../../core/model/health/sides';
 import { topologyHealth } from '../../core/model/health/topology-health';
 import { CLIENT_PLACES, type ClientAccess, type Verdict } from '../../core/model/observed/client-access';
@@ -6,7 +7,7 @@ import { repairText } from '../../core/model/rules/repair-text';
 import { type FailoverCondition, type Finding, type Gap, idsOf } from '../../core/model/rules/rule';
 import type { Health, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { render, type Text, type Translate } from '../../core/model/text';
-import { hostOf, lagBytes, masterOf, observedRole, ownSlots } from '../../core/model/topology';
+import { hostOf, lagBytes, masterOf, observedRole } from '../../core/model/topology';
 import { accessStatement } from '../../diagnosis/client-access/client-access';
 import { findingKind, findingName } from '../../diagnosis/repair/plans/finding-name';
 import type { RepairResult } from '../../diagnosis/repair/repair';

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { Application } from '../../core/application';
 import { isUrl } from '../../core/model/addresses/server-url';
 import { assertPossible, concernOf } from '../../core/model/conditions';
-import { Failure } from '../../core/model/failure';
+import { Failure, isFailure, warnOf } from '../../core/model/failure';
 import { shellWord } from '../../core/model/quoting';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { readOnlyFailure } from '../../core/model/sources';
@@ -100,12 +100,9 @@ async function rejoin(app: Application, name: string): Promise<boolean> {
   const [first, ...others] = topologies.filter((one) => one.name.startsWith(`${name} (`));
   if (!first || others.length === 0 || topologies.some((one) => one.name === name)) return false;
   const { rejoinProject } = await import('../../compose/projects/read-next-start');
-  return rejoinProject(app, name, [first, ...others]).catch((error: unknown) => {
-    // The user is told the names of the parts instead.
-    if (!(error instanceof Failure)) throw error;
-    app.log.warn(`the files of ${name}: ${error.message}`);
-    return false;
-  });
+  // After a failure, the user is told the names of the parts instead.
+  const unread = warnOf(app.log, `the files of ${name}`, isFailure);
+  return (await rejoinProject(app, name, [first, ...others]).catch(unread)) ?? false;
 }
 
 async function prepareTopology(

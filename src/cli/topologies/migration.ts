@@ -1,10 +1,11 @@
 import type { Command } from 'commander';
 import { plainReshard } from '../../api/core/plain-topology';
+import { ownSlots } from '../../core/model/cluster-facts';
 import { nodesNamed } from '../../core/model/node-names';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { mastersOf, ownSlots } from '../../core/model/topology';
+import { mastersOf } from '../../core/model/topology';
 import { proposeReshard } from '../../topologies/slots/migration';
 import type { NamedMigrationRequest } from '../../topologies/slots/plans/plan-migration';
 import { inCommands } from '../core/advice';

@@ -1,9 +1,9 @@
 /** Whether the nodes would form their cluster again after the next start. */
 
 import { isBoundLocally } from '../../core/model/addresses/addresses';
+import { selfPeer } from '../../core/model/cluster-facts';
 import { versionInTag } from '../../core/model/images/server-version';
 import { type Text, text } from '../../core/model/text';
-import { selfPeer } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { groupBy } from '../../core/model/util/collections';
 import { imageNamed } from '../../core/startup/images';

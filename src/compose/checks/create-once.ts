@@ -1,9 +1,10 @@
 /** A cluster has to be created at the first start, and left alone at later ones, when the nodes have saved it. */
 import { isAddress } from '../../core/model/addresses/addresses';
+import { selfPeer } from '../../core/model/cluster-facts';
 import { versionInTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
-import { selfPeer } from '../../core/model/topology';
-import { isKnown, type Word } from '../../core/startup/traced';
+import type { Word } from '../../core/startup/traced';
+import { isKnown } from '../../core/startup/unknown-text';
 import { type Change, rewrite } from '../change';
 import { forShell } from '../edit/edit-candidates';
 import { atEnd } from '../edit/text-edit';

@@ -3,7 +3,8 @@
 import { type Text, text } from '../../core/model/text';
 import { imageNamed, variableName } from '../../core/startup/images';
 import type { Launch } from '../../core/startup/read-start';
-import { isKnown, spanOf, spansOf, type Word } from '../../core/startup/traced';
+import { spanOf, spansOf, type Word } from '../../core/startup/traced';
+import { isKnown } from '../../core/startup/unknown-text';
 import type { Change } from '../change';
 import { hasGap } from '../read/interpolate';
 import { isServer, type Member, nameOf, namesOf, type ServerMember, settingText } from '../setup';

@@ -5,7 +5,7 @@ import { usualName } from '../../core/model/config/directives';
 import { KNOWN_SETTINGS, type SettingForm } from '../../core/model/config/known-settings';
 import { atLeast, versionInTag } from '../../core/model/images/server-version';
 import { text } from '../../core/model/text';
-import { isKnown } from '../../core/startup/traced';
+import { isKnown } from '../../core/startup/unknown-text';
 import { changeSetting, rewrite } from '../change';
 import { indentAt, lineBreakOf, type ReadFile, spanOfWords, standsAlone } from '../edit/text-edit';
 import { mayMount } from '../read/container-files';

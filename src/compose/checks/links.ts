@@ -1,5 +1,5 @@
 import { oncePer } from '../../core/model/util/collections';
-import { isKnown } from '../../core/startup/traced';
+import { isKnown } from '../../core/startup/unknown-text';
 import { directivesNamed, type Setting, settingOf } from '../read/service-start';
 import { masterNames, type ServerMember } from '../setup';
 import type { CheckContext } from './check-context';

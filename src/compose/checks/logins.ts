@@ -1,7 +1,8 @@
 /** Whether replicas and sentinels could log in to their master after the next start. */
 
 import { text } from '../../core/model/text';
-import { isKnown, type Word } from '../../core/startup/traced';
+import type { Word } from '../../core/startup/traced';
+import { isKnown } from '../../core/startup/unknown-text';
 import { changeSetting } from '../change';
 import { directivesNamed, settingOf } from '../read/service-start';
 import { isServer, type Member, nameOf, type ServerMember, settingText } from '../setup';

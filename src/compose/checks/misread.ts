@@ -4,7 +4,8 @@
  */
 
 import { text } from '../../core/model/text';
-import { plainWord, unknownText, wordOf } from '../../core/startup/traced';
+import { plainWord, wordOf } from '../../core/startup/traced';
+import { unknownText } from '../../core/startup/unknown-text';
 import { isAsStarted } from '../changed-since';
 import { containerPath } from '../read/container-files';
 import { type Directive, type ServerStart, settingOf } from '../read/service-start';

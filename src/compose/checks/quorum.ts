@@ -4,7 +4,7 @@ import { majorityOf } from '../../core/model/sizes';
 import { text } from '../../core/model/text';
 import { getOrCreate, oncePer } from '../../core/model/util/collections';
 import { imageNamed } from '../../core/startup/images';
-import { isKnown } from '../../core/startup/traced';
+import { isKnown } from '../../core/startup/unknown-text';
 import { changeSetting } from '../change';
 import { settingOf } from '../read/service-start';
 import { isServer, type Member, nameOf, namesOf, type Setup } from '../setup';

@@ -8,7 +8,8 @@ import {
   type ShownLogin,
   WRITE_COMMANDS,
 } from '../../core/model/observed/evidence';
-import { isKnown, type Word, wordOf } from '../../core/startup/traced';
+import { type Word, wordOf } from '../../core/startup/traced';
+import { isKnown } from '../../core/startup/unknown-text';
 import { chooseLogin } from '../../diagnosis/repair/plans/choose-login';
 import { directivesNamed, settingOf } from '../read/service-start';
 import { type ServerMember, settingText } from '../setup';

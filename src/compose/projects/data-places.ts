@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { ContainerRow } from '../../core/docker/containers/container-row';
-import { listAllContainers } from '../../core/docker/containers/containers';
+import { listAllContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { hasImage } from '../../core/docker/images/images';
 import { hasVolume } from '../../core/docker/volumes/volumes';

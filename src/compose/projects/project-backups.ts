@@ -2,8 +2,8 @@
 
 import { posix } from 'node:path';
 import type { Application } from '../../core/application';
-import { listAllContainers } from '../../core/docker/containers/containers';
 import { attachContainer } from '../../core/docker/containers/helper-container';
+import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { hasServerProcess } from '../../core/docker/containers/stop-server';
 import { engineWords } from '../../core/docker/engine-errors';
 import { hasImage } from '../../core/docker/images/images';
@@ -28,8 +28,8 @@ import { nameBeforeRestore, totalKeys } from '../../topologies/backup/backup-lay
 import { IDLE_SCRIPT } from '../../topologies/backup/backup-volume';
 import { backUpNode, createBackup, discardBackup } from '../../topologies/backup/create-backup';
 import { type DataMasters, keyHolders } from '../../topologies/backup/data-masters';
-import { indexesOf, librariesOf } from '../../topologies/compare-data/beside-keys';
-import { infoOf, keyCounts, type Server, sum } from '../../topologies/compare-data/keyspace';
+import { hasData } from '../../topologies/compare-data/beside-keys';
+import { infoOf, type Server } from '../../topologies/compare-data/keyspace';
 import { explained, failWith } from '../../topologies/nodes/node-handle';
 import { runOperation } from '../../topologies/run-operation';
 import { findDataFiles, findSnapshot, loadFiles } from '../../topologies/start-stop/newest-copy/data-files';
@@ -136,7 +136,7 @@ export class ProjectBackups {
       const { replication } = answer;
       // Its master has the same data, and is backed up if the fix endangers it.
       if (replication.role === 'replica' && replication.link === 'up' && replication.readOnly) continue;
-      if (await hasData({ name, connection: await monitor.connectionTo(id) })) own.push(server);
+      if (await mayHaveAnything({ name, connection: await monitor.connectionTo(id) })) own.push(server);
     }
     return own;
   }
@@ -273,7 +273,7 @@ export class ProjectBackups {
     };
     const loaded = await loadFiles(engine, node, startup, files, this.operation.signal);
     try {
-      if (await hasData(loaded))
+      if (await mayHaveAnything(loaded))
         this.#made.push({
           of: name,
           backup: await backUpNode(monitor, topology, node, this.operation, { standIn: loaded }),
@@ -284,11 +284,8 @@ export class ProjectBackups {
   }
 }
 
-async function hasData(server: Server): Promise<boolean> {
-  const info = await infoOf(server);
-  if (sum(keyCounts(info).values()) > 0 || hasUnknownModule(info)) return true;
-  return (await librariesOf(server)).size > 0 || (await indexesOf(server)).length > 0;
-}
+const mayHaveAnything = async (server: Server): Promise<boolean> =>
+  hasUnknownModule(await infoOf(server)) || hasData(server);
 
 function silence(name: string, node: NodeSnapshot | undefined): Failure {
   if (!node) return new Failure(text('{0} runs a server that discovery has not found', name));

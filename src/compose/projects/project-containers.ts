@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import path, { type PlatformPath } from 'node:path';
-import { inspectContainer, listAllContainers } from '../../core/docker/containers/containers';
+import { inspectContainer } from '../../core/docker/containers/containers';
+import { listAllContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { inspectImage } from '../../core/docker/images/images';
 import { projectOf, serviceOf } from '../../core/model/compose-labels';

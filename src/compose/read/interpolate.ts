@@ -2,15 +2,14 @@
 
 import { text } from '../../core/model/text';
 import {
-  hasUnknown,
   type Span,
   standingFor,
   substituted,
   type Traced,
   textOf,
-  unknownValue,
   withoutEmptyMarks,
 } from '../../core/startup/traced';
+import { hasUnknown, unknownValue } from '../../core/startup/unknown-text';
 import { type Budget, MAX_DEPTH, tooDeep } from './limits';
 
 export type Lookup = (name: string) => Traced | undefined;

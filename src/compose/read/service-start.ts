@@ -6,7 +6,8 @@ import { assignmentIn } from '../../core/startup/container';
 import type { Directive } from '../../core/startup/directives';
 import { type ImageDefaults, imageOf } from '../../core/startup/images';
 import { type KnownServer, type OtherStart, readStart } from '../../core/startup/read-start';
-import { isKnown, plainWord, type Span, spanOf, type Word } from '../../core/startup/traced';
+import { plainWord, type Span, spanOf, type Word } from '../../core/startup/traced';
+import { isKnown } from '../../core/startup/unknown-text';
 import { ContainerFiles, isKept, mountAt } from './container-files';
 import type { Machine, Service, ServiceMount } from './model';
 

@@ -1,7 +1,8 @@
 /** What the merged definition of a service means (compose-spec, "Services"). */
 
 import { distinctBy } from '../../core/model/util/collections';
-import { emptyAfter, type Traced, textOf, unknownValue, type Word, wordOf } from '../../core/startup/traced';
+import { emptyAfter, type Traced, textOf, type Word, wordOf } from '../../core/startup/traced';
+import { unknownValue } from '../../core/startup/unknown-text';
 import { droppedFrom, splitCommand } from './command-words';
 import { hasGap } from './interpolate';
 import { VALUE_SIZE } from './limits';

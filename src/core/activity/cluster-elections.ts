@@ -1,9 +1,10 @@
+import { peersOf } from '../model/cluster-facts';
 import { formatDuration } from '../model/format';
 import type { LogEntry } from '../model/observed/evidence';
 import { majorityOf } from '../model/sizes';
 import type { ClusterView } from '../model/snapshot';
 import type { Text } from '../model/text';
-import { masterOf, nodeAt, peersOf } from '../model/topology';
+import { masterOf, nodeAt } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
 import type { Election, NodeChange, NodeState, Sighting, Vacancy } from './node-state';
 import { nameOf, ROUND_MS, type TimelineEvent, type Witness } from './timeline-event';

@@ -1,8 +1,9 @@
+import { ownSlots, peersOf, selfPeer } from '../model/cluster-facts';
 import { fullSyncOf } from '../model/health/replica-progress';
 import { type SlotRange, slotsInBoth, slotsWithout } from '../model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
-import { masterOf, nodeAt, observedRole, ownSlots, peersOf, selfPeer } from '../model/topology';
+import { masterOf, nodeAt, observedRole } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
 import { electionOf, vacancyOf } from './cluster-elections';
 import type { Severity } from './entry';

@@ -1,5 +1,5 @@
 import { randomInt, randomUUID } from 'node:crypto';
-import { listTopologyContainers } from '../docker/containers/containers';
+import { listTopologyContainers } from '../docker/containers/list-containers';
 import type { Engine } from '../docker/engine';
 import { LABEL } from '../docker/labels';
 import { createVolume, listActivityVolumes, removeVolume } from '../docker/volumes/volumes';

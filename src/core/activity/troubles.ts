@@ -1,7 +1,8 @@
 import { isDown, serversIn } from '../model/answers/peer-reports';
+import { peersOf } from '../model/cluster-facts';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { type Text, text } from '../model/text';
-import { masterOf, nodeAt, peersOf, viewsOf } from '../model/topology';
+import { masterOf, nodeAt, viewsOf } from '../model/topology';
 import { eventWords } from '../stored/event-texts';
 import { aboutContainer, type TimelineEvent } from './timeline-event';
 

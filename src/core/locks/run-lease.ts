@@ -8,8 +8,8 @@
  */
 
 import type { ContainerRow } from '../docker/containers/container-row';
-import { listHelperContainers } from '../docker/containers/containers';
 import { attachContainer } from '../docker/containers/helper-container';
+import { listHelperContainers } from '../docker/containers/list-containers';
 import type { Engine } from '../docker/engine';
 import { isConflict } from '../docker/engine-errors';
 import { LABEL } from '../docker/labels';

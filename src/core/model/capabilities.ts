@@ -1,9 +1,10 @@
+import { ownSlots } from './cluster-facts';
 import { hidesFindings, offersSolution, openStep } from './exercise-steps';
 import { openSlots } from './slots/slot-owners';
 import type { ContainerState, NodeSnapshot, TopologySnapshot } from './snapshot';
 import { isReadOnly } from './sources';
 import type { Shape } from './spec';
-import { isLocked, observedRole, ownSlots, usesTls } from './topology';
+import { isLocked, observedRole, usesTls } from './topology';
 
 /** What the container's state allows. Becomes the tree's context value and the dashboard's buttons. */
 export type Capability = 'startable' | 'stoppable' | 'pausable' | 'unpausable' | 'reachable' | 'logs';

@@ -1,8 +1,9 @@
 import { HOST_NAME, publishedAt } from './addresses/addresses';
+import { selfPeer } from './cluster-facts';
 import { monitoredName } from './health/node-health';
 import type { NodeSnapshot, TopologySnapshot } from './snapshot';
 import { sharesNetwork, type UserName } from './spec';
-import { hostOf, membersOf, observedRole, selfPeer, topologyStructure, usesTls } from './topology';
+import { hostOf, membersOf, observedRole, topologyStructure, usesTls } from './topology';
 
 export interface Address {
   /** Name or address, without brackets. */

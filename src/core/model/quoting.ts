@@ -69,7 +69,7 @@ const WORD =
 const IN_DOUBLE_QUOTES = /((?:\\x[\da-fA-F]{2})+)|\\(.)|[^\\]+/gsu;
 const IN_SINGLE_QUOTES = /(?!)()|\\(')|\\|[^\\]+/g;
 
-const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
+export const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
 /** Splits a line as a server and redis-cli do (`sdssplitargs` in their sds.c). */
 export function* splitWords(line: string): Generator<SplitWord> {

@@ -1,11 +1,9 @@
 import { hostOf, isAt, isLocalhost } from './addresses/addresses';
-import { isReached, peerReportOn, serversIn } from './answers/peer-reports';
+import { isReached, serversIn } from './answers/peer-reports';
+import { clusterOf, isMasterElsewhere, ownSlots, peersById, peersOf, selfPeer } from './cluster-facts';
 import { Failure } from './failure';
 import { nodesNamed, UnclearNode } from './node-names';
-import type { SlotRange } from './slot-ranges';
 import type {
-  ClusterPeer,
-  ClusterView,
   ContainerFacts,
   ContainerNode,
   MasterFacts,
@@ -19,7 +17,7 @@ import type {
 import { isReadOnly } from './sources';
 import { text } from './text';
 import { userAction } from './user-actions';
-import { oncePer, only } from './util/collections';
+import { getOrCreate, oncePer, only } from './util/collections';
 
 export { hostOf, isAt, isReached };
 
@@ -47,12 +45,6 @@ export function observedRole(node: NodeSnapshot): 'master' | 'replica' | 'sentin
 export const replicationOf = ({ answer }: NodeSnapshot): MasterFacts | ReplicaFacts | undefined =>
   answer.kind === 'data' ? answer.replication : undefined;
 
-/** What a cluster node reported about its cluster in the last round. */
-export const clusterOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
-  answer.kind === 'data' ? answer.cluster : undefined;
-
-export const reportsClusterDown = (node: NodeSnapshot): boolean => clusterOf(node)?.state === 'fail';
-
 /** How many keys a node reported in the last round; 0 if it did not answer. */
 export const keysOf = ({ answer }: NodeSnapshot): number => (answer.kind === 'data' ? answer.server.keys : 0);
 
@@ -66,18 +58,6 @@ export const dataNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
 export const membersOf = ({ master, replicas }: Shard): readonly NodeSnapshot[] =>
   master ? [master, ...replicas] : replicas;
 
-/** The line of CLUSTER NODES in which a node describes itself. */
-export function selfPeer({ answer }: NodeSnapshot): ClusterPeer | undefined {
-  return answer.kind === 'data' && answer.cluster ? ownLine(answer.cluster) : undefined;
-}
-
-const ownLine = oncePer((view: ClusterView) => view.peers.find((p) => p.id === view.myId));
-
-/** The slots a cluster node claims to own. */
-export function ownSlots(node: NodeSnapshot): readonly SlotRange[] {
-  return selfPeer(node)?.slots ?? [];
-}
-
 export const hasContainer = (node: NodeSnapshot): node is ContainerNode => node.container !== undefined;
 
 /** The container of a node, for work that needs one. @throws Failure */
@@ -87,19 +67,6 @@ export function containerOf({ name, container }: Pick<NodeSnapshot, 'name' | 'co
     next: text('Do this on the machine where that node’s server runs.'),
   });
 }
-
-/** Whether a node's container has a process, even a frozen one. */
-export const isUp = ({ container }: NodeSnapshot): boolean =>
-  container?.state === 'running' || container?.state === 'paused';
-
-export const isPaused = ({ container }: NodeSnapshot): boolean => container?.state === 'paused';
-
-/** Whether a node still has its memory, but is paused or cut off from its network. */
-export const isAbsent = (node: NodeSnapshot): boolean =>
-  isPaused(node) || node.container?.cutOffFrom !== undefined;
-
-/** Whether a node's container runs, where clients and other nodes can reach it. */
-export const isPresent = (node: NodeSnapshot): boolean => isUp(node) && !isAbsent(node);
 
 /** The `ip:port` at which other nodes reach it; undefined if it has no address now and no other node has named one. */
 export function addressOf(node: NodeSnapshot): string | undefined {
@@ -157,19 +124,6 @@ const byClusterId = oncePer(({ nodes }: TopologySnapshot): ReadonlyMap<string, N
   }
   return found;
 });
-
-/** The slots of a master that was not asked, according to a node that is connected to it. Undefined for every other node. */
-export function slotsElsewhere(
-  node: NodeSnapshot,
-  snapshot: TopologySnapshot,
-): readonly SlotRange[] | undefined {
-  const said = peerReportOn(node, snapshot);
-  return said?.isUp && said.role === 'master' ? (said.slots ?? []) : undefined;
-}
-
-/** Whether a node is a master that we cannot ask, but that others are connected to. */
-export const isMasterElsewhere = (node: NodeSnapshot | undefined, snapshot: TopologySnapshot): boolean =>
-  node !== undefined && slotsElsewhere(node, snapshot) !== undefined;
 
 /** A shard's master, even if it is outside this engine; undefined if none is up. */
 export const leaderOf = ({ master, replicas }: Shard, snapshot: TopologySnapshot): NodeSnapshot | undefined =>
@@ -278,7 +232,7 @@ export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure
       .filter(([m]) => m.shard === n.shard)
       .sort((a, b) => b[1].length - a[1].length)[0];
     if (family) family[1].push(n);
-    else masterless.set(n.shard ?? 0, [...(masterless.get(n.shard ?? 0) ?? []), n]);
+    else getOrCreate(masterless, n.shard ?? 0, () => []).push(n);
   }
   const rightful = beneath.size > 1 ? rightfulMaster(snapshot) : undefined;
   const shards = [
@@ -304,11 +258,6 @@ export function topologyStructure(snapshot: TopologySnapshot): TopologyStructure
 /** The responding masters that serve slots. A majority of them elects the replica that replaces one. */
 export const votingMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
   mastersOf(snapshot).filter((node) => ownSlots(node).length > 0);
-
-/** A cluster node's view by node id. Cached, so that 100 views of 100 nodes are not indexed again every second. */
-export const peersById = oncePer(
-  (view: ClusterView): ReadonlyMap<string, ClusterPeer> => new Map(view.peers.map((p) => [p.id, p])),
-);
 
 /**
  * Finds a node by a name or id that a user typed. A misspelled name must never act on another node.
@@ -352,20 +301,8 @@ export const isAloneByChoice = (master: NodeSnapshot, snapshot: TopologySnapshot
 /** The only node that answers as master; undefined if there is none or several. */
 export const onlyMaster = (snapshot: TopologySnapshot): NodeSnapshot | undefined => only(mastersOf(snapshot));
 
-/** Whether a cluster node has completed its handshake with another. */
-export const knows = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
-  peersOf(node).some(({ id }) => id === selfPeer(other)?.id);
-
 export const mastersOf = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter((node) => observedRole(node) === 'master');
-
-/** The nodes that are meant to be sentinels, whether they respond or not. */
-export const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
-  nodes.filter(({ intended }) => intended === 'sentinel');
-
-export const peersOf = (node: NodeSnapshot): readonly ClusterPeer[] => clusterOf(node)?.peers ?? [];
-
-export const epochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;
 
 export const runIdOf = ({ answer }: NodeSnapshot): string | undefined =>
   'server' in answer ? answer.server.runId : undefined;
@@ -387,13 +324,6 @@ export function othersKnownTo({
     : [{ ip: replication.masterHost, port: replication.masterPort }];
 }
 
-export const viewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
-  answer.kind === 'sentinel' ? answer.views : [];
-
-/** The replica that a sentinel has chosen in its failover. */
-export const chosenIn = (view: SentinelView | undefined): SentinelReplica | undefined =>
-  view?.replicas.find(({ flags }) => flags.includes('promoted'));
-
 export function promotedIn(
   view: SentinelView | undefined,
   topology: TopologySnapshot,
@@ -401,3 +331,14 @@ export function promotedIn(
   const chosen = chosenIn(view);
   return chosen && nodeAt(topology, chosen.ip, chosen.port);
 }
+
+/** The nodes that are meant to be sentinels, whether they respond or not. */
+export const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
+  nodes.filter(({ intended }) => intended === 'sentinel');
+
+export const viewsOf = ({ answer }: NodeSnapshot): readonly SentinelView[] =>
+  answer.kind === 'sentinel' ? answer.views : [];
+
+/** The replica that a sentinel has chosen in its failover. */
+export const chosenIn = (view: SentinelView | undefined): SentinelReplica | undefined =>
+  view?.replicas.find(({ flags }) => flags.includes('promoted'));

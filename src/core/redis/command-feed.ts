@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { type ListedClient, parseClientList } from '../model/parse/client-list';
 import { type MonitoredCommand, type SentCommand, withoutArguments } from '../model/parse/monitor';
+import { ESCAPES } from '../model/quoting';
 import { timeLimits } from '../time-limits';
 import type { Target } from './dial';
 import { openClient } from './open-client';
@@ -17,8 +18,6 @@ export type MonitorEvent =
 const LINE_FEED = 0x0a;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-
-const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
 const unescaped = (_: string, hex: string | undefined, char = ''): string =>
   hex === undefined ? (ESCAPES[char] ?? char) : String.fromCharCode(Number.parseInt(hex, 16));

@@ -1,4 +1,5 @@
 import type { Place } from '../model/addresses/server-url';
+import { HELLO_CHANNEL } from '../model/config/acl-rules';
 import { errorMessage } from '../model/failure';
 import { timeLimits } from '../time-limits';
 import { keepListening } from '../wait';
@@ -69,8 +70,6 @@ async function listen(
   }
 }
 
-const CHANNEL = '__sentinel__:hello';
-
 /** Sentinels publish every two seconds (sentinel.c, SENTINEL_PUBLISH_PERIOD). ms */
 const LISTEN_MS = 3000;
 
@@ -92,10 +91,10 @@ export async function hearSentinels(target: Target): Promise<HeardSentinel[] | u
       throw error;
     });
   try {
-    const counted = await unlessRefused(redis.call('PUBSUB', 'NUMSUB', CHANNEL));
+    const counted = await unlessRefused(redis.call('PUBSUB', 'NUMSUB', HELLO_CHANNEL));
     const expected = Array.isArray(counted) ? Number(counted[1]) : undefined;
     if (expected === 0) return [];
-    if ((await unlessRefused(redis.subscribe(CHANNEL))) === undefined) return undefined;
+    if ((await unlessRefused(redis.subscribe(HELLO_CHANNEL))) === undefined) return undefined;
     const heard = new Map<string, HeardSentinel>();
     await new Promise<void>((resolve) => {
       setTimeout(resolve, LISTEN_MS).unref();

@@ -11,8 +11,9 @@ import {
   variableName,
 } from './images';
 import { splitFields } from './shell/expand';
-import { hasUnknown, plainWord, type Traced, textOf, unknownValue, type Word, wordOf } from './traced';
+import { plainWord, type Traced, textOf, type Word, wordOf } from './traced';
 import { LIMITS, Unknown } from './unknown';
+import { hasUnknown, unknownValue } from './unknown-text';
 
 /** For each value of a directive: its variable, and its default. Without a value, there is no directive. */
 type Variables = readonly (readonly [name: string, fallback?: string])[];

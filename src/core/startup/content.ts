@@ -2,7 +2,8 @@
  * The content of a file, line by line. The sample redis.conf, which many people copy, has 100 KB of comments, so the
  * characters of a line are traced only once somebody needs them.
  */
-import { hasUnknown, linesOf, type Traced, textOf, traceFile } from './traced';
+import { linesOf, type Traced, textOf, traceFile } from './traced';
+import { hasUnknown } from './unknown-text';
 
 export class Line {
   #chars: Traced | (() => Traced);

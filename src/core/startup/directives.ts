@@ -5,9 +5,6 @@ import { text } from '../model/text';
 import type { Content, Line } from './content';
 import {
   emptyAfter,
-  hasUnknown,
-  isKnown,
-  isOpenEnded,
   plainWord,
   spanOf,
   standingFor,
@@ -18,6 +15,7 @@ import {
   wordOf,
 } from './traced';
 import { type Budget, Unknown } from './unknown';
+import { hasUnknown, isKnown, isOpenEnded } from './unknown-text';
 
 export type Origin =
   /** A line of a file, which a script may have printed. */
@@ -83,12 +81,7 @@ function directiveOf(words: readonly Word[], origin: Origin): Directive {
     if (!isNamed || isOpenEnded(chars) || words.length - 1 > (MOST_VALUES.get(known) ?? 1))
       throw unknownPart(chars);
   }
-  if (origin.kind === 'line' && name?.value.includes('='))
-    throw new Unknown(text('an option of the server has no value'), name.outer, {
-      kind: 'noValue',
-      option: name.value,
-      isLast: true,
-    });
+  if (origin.kind === 'line' && name?.value.includes('=')) throw withoutValue(name, true);
   if (!/^[\w.-]+$/.test(name?.value ?? '') || textOf(chars).includes('\0')) throw rejected(chars);
   return { words, origin };
 }
@@ -142,11 +135,7 @@ export function directivesOfArguments(among: readonly Word[], start: number): Di
       if (name.value === 'sentinel') return [];
       if (name.value.toLowerCase() === 'save') return [{ words: [name, plainWord('')], origin }];
       // Redis 7 takes the next option for the value. Otherwise the server exits.
-      throw new Unknown(text('an option of the server has no value'), option.outer, {
-        kind: 'noValue',
-        option: option.value,
-        isLast: to === among.length,
-      });
+      throw withoutValue(option, to === among.length);
     }
     const [only] =
       joined.length === 0 && values.length === 1 && SEVERAL_VALUES.test(name.value) ? values : [];
@@ -154,3 +143,6 @@ export function directivesOfArguments(among: readonly Word[], start: number): Di
     return [directiveOf([name, ...joined, ...rest], origin)];
   });
 }
+
+const withoutValue = ({ value: option, outer }: Word, isLast: boolean): Unknown =>
+  new Unknown(text('an option of the server has no value'), outer, { kind: 'noValue', option, isLast });

@@ -11,8 +11,9 @@ import { evaluate } from './shell/evaluate';
 import { Expander } from './shell/expand';
 import { leadingWords } from './shell/parse';
 import { Run } from './shell/run';
-import { plainWord, unknownValue, untraced, type Word, wordOf } from './traced';
+import { plainWord, untraced, type Word, wordOf } from './traced';
 import { Budget, LIMITS, Unknown } from './unknown';
+import { unknownValue } from './unknown-text';
 
 export interface Guess {
   readonly command: ServerCommand;

@@ -14,7 +14,8 @@ import { type Guess, guessFromCommand, guessFromScript } from './guess';
 import { imageOf, isExportedScript, isServerProgram } from './images';
 import { type KnownServer, readStart } from './read-start';
 import { fileOfCommand, isSentinelCommand, type ServerCommand } from './server-command';
-import { isKnown, plainWord } from './traced';
+import { plainWord } from './traced';
+import { isKnown } from './unknown-text';
 
 /** No start script needs more files, and each one costs a request to the engine. */
 const MAX_FILES = 12;

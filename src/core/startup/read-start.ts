@@ -14,8 +14,9 @@ import { splitFields } from './shell/expand';
 import { runProgram } from './shell/launch';
 import { type Context, type Launch, Run, type ServerLaunch } from './shell/run';
 import { newShell, type State } from './shell/state';
-import { hasUnknown, isKnown, plainWord, type Span, type Traced, textOf, type Word, wordOf } from './traced';
+import { plainWord, type Span, type Traced, textOf, type Word, wordOf } from './traced';
 import { Budget, LIMITS, type StartFault, tooComplex, Unknown, unlistedCommand } from './unknown';
+import { hasUnknown, isKnown } from './unknown-text';
 
 export type { Launch };
 

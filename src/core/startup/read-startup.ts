@@ -23,7 +23,8 @@ import { IMAGES } from './images';
 import type { Restart } from './next-restart';
 import type { KnownServer } from './read-start';
 import { fileOfCommand, isSentinelCommand, optionLines } from './server-command';
-import { isKnown, plainWord } from './traced';
+import { plainWord } from './traced';
+import { isKnown } from './unknown-text';
 
 /**
  * How a container's server was started, according to its command, environment, and configuration file. Where a script is

@@ -1,5 +1,6 @@
 import { configString } from '../model/quoting';
-import { isKnown, type Word } from './traced';
+import type { Word } from './traced';
+import { isKnown } from './unknown-text';
 
 /** A server's program, and its arguments. */
 export type ServerCommand = readonly Word[];

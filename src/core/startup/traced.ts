@@ -63,8 +63,6 @@ export const wordOf = (chars: Traced, outer = spanOf(chars)): Word => ({
 
 export const plainWord = (value: string): Word => wordOf(untraced(value));
 
-export const isKnown = ({ chars }: Word): boolean => !hasUnknown(chars);
-
 /** From the first to the last character. @param depth how many variables to follow */
 export function spanOf(chars: Traced, depth = 0): Span | undefined {
   const first = chars[0]?.spans[depth];
@@ -96,24 +94,6 @@ export function substituted(value: Traced, reference: Traced, variable: string, 
     spans: at ? [at, ...one.spans] : one.spans,
   }));
 }
-
-/** One value that only a running script knows, such as an address that it looks up. */
-export const unknownValue = (source: Traced = []): Traced => [
-  { char: '?', spans: [spanOf(source) ?? []].flat(), isUnknown: true },
-];
-
-/** Text of which nothing is known, not even how many words or lines it has. */
-export const unknownText = (source: Traced = []): Traced => [
-  { char: '?', spans: [spanOf(source) ?? []].flat(), isUnknown: true, isOpenEnded: true },
-];
-
-export const hasUnknown = (chars: Traced): boolean => chars.some(({ isUnknown }) => isUnknown);
-
-export const isOpenEnded = (chars: Traced): boolean => chars.some((one) => one.isOpenEnded);
-
-/** Whether text is one word for a shell and for a server alike, and no option. */
-export const isOneValue = (chars: Traced): boolean =>
-  !isOpenEnded(chars) && !/^--|[\s"'\\*]/.test(textOf(chars));
 
 /** The character for which an escape sequence stands, in the place of the whole sequence. */
 export function standingFor(char: string, sequence: Traced): Char {

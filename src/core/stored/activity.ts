@@ -15,6 +15,7 @@ import {
   each,
   type Guard,
   isBoolean,
+  isCount,
   isNumber,
   isString,
   listOf,
@@ -72,8 +73,6 @@ const isProgramsReport = objectWith<ProgramsReport>({
   shape: isString,
   programs: listOf(isProgramImpact),
 });
-
-const isCount: Guard = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
 
 const isClientImpact = objectWith<ClientImpact>({
   master: isString,

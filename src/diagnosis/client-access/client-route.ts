@@ -2,11 +2,12 @@
 
 import type { Place } from '../../core/model/addresses/server-url';
 import { peerReportOn } from '../../core/model/answers/peer-reports';
+import { clusterOf, peersById } from '../../core/model/cluster-facts';
 import { hostPort } from '../../core/model/connection-info';
 import type { Arrival } from '../../core/model/observed/client-access';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { clusterOf, nodeAt, peersById, rightfulMaster, viewsOf } from '../../core/model/topology';
+import { nodeAt, rightfulMaster, viewsOf } from '../../core/model/topology';
 import { itemsIn } from '../../core/model/util/json';
 
 /** An address, and the node that is meant by it if we know that one. */

@@ -3,6 +3,7 @@ import { cpuUsage, inspectContainer } from '../../core/docker/containers/contain
 import type { Engine } from '../../core/docker/engine';
 import { readFile } from '../../core/docker/files/files';
 import { maskedEntries } from '../../core/known-passwords';
+import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
 import { directivesIn } from '../../core/model/config/directives';
 import { CA_CERTIFICATE, DATA_DIR } from '../../core/model/config/node-paths';
 import { holdsIn } from '../../core/model/copies/take-down-record';
@@ -17,15 +18,7 @@ import {
 import { readSentinelFile } from '../../core/model/parse/sentinel';
 import { startsWithIn } from '../../core/model/rules/owners-choice';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import {
-  containerOf,
-  masterOf,
-  observedRole,
-  ownSlots,
-  replicationOf,
-  selfPeer,
-  serversBeside,
-} from '../../core/model/topology';
+import { containerOf, masterOf, observedRole, replicationOf, serversBeside } from '../../core/model/topology';
 import { leftContainerOf } from '../../core/monitor/listing/left-containers';
 import { passwordFingerprint } from '../../core/redis/queries/query-access';
 import { type TlsFilePaths, tlsWords } from '../../core/startup/configuration';

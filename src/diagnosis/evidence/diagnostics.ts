@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { listAllContainers } from '../../core/docker/containers/containers';
+import { listAllContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { readSentinelPauses, readTakeDownRecords } from '../../core/docker/records/take-down-records';
 import { hasSlowNodes, isSlow } from '../../core/model/answers/slow-nodes';

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import type { Engine } from '../../core/docker/engine';
 import { openTunnel } from '../../core/docker/exec/exec';
+import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import type {
   ConfigEvidence,
@@ -15,7 +16,7 @@ import { keySlot } from '../../core/model/slots/key-slot';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { sourceCan } from '../../core/model/sources';
-import { containerOf, hostOf, keysOf, ownSlots, selfPeer } from '../../core/model/topology';
+import { containerOf, hostOf, keysOf } from '../../core/model/topology';
 import { NodeConnection } from '../../core/redis/connection';
 import { dialTcp } from '../../core/redis/dial';
 import { areWritesPaused, askMissingCommands } from '../../core/redis/queries/query-access';

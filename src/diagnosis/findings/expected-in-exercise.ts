@@ -1,7 +1,8 @@
+import { ownSlots } from '../../core/model/cluster-facts';
 import { currentStep, type StepId } from '../../core/model/exercise-steps';
 import type { RuleId } from '../../core/model/rules/rule-id';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { observedRole, ownSlots } from '../../core/model/topology';
+import { observedRole } from '../../core/model/topology';
 
 const NO_SENTINELS: readonly RuleId[] = ['idle-sentinel', 'no-quorum', 'settings-differ'];
 const NO_SLOTS: readonly RuleId[] = ['unassigned-slots', 'refuses-all', 'views-differ'];

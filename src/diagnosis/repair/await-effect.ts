@@ -13,8 +13,8 @@ import { rest } from '../../core/wait';
 import { ALL_RULES, evaluateNow } from '../findings/evaluate-rules';
 import { problemsIn, type Recheck, recheck, settlingTime } from '../findings/repairs/remaining';
 import { mastersIn } from '../findings/roles';
-import type { Condition } from './plans/repair-step';
 import { stateOf } from './plans/rounds';
+import type { Condition } from './plans/step-condition';
 import type { RepairContext, StepContext } from './repair-context';
 
 /** The topology as its nodes report it now. @throws Failure */

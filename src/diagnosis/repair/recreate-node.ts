@@ -1,20 +1,19 @@
 import { posix } from 'node:path';
 import { nameBefore } from '../../core/docker/containers/container-row';
-import {
-  inspectContainer,
-  listAllContainers,
-  removeContainer,
-} from '../../core/docker/containers/containers';
+import { inspectContainer, removeContainer } from '../../core/docker/containers/containers';
+import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { removeSetAside } from '../../core/docker/containers/replace-container';
 import { stopServer } from '../../core/docker/containers/stop-server';
 import type { Engine } from '../../core/docker/engine';
 import { isNotFound } from '../../core/docker/engine-errors';
 import { copyFile, putFiles, readFile } from '../../core/docker/files/files';
+import { DATA_DIR } from '../../core/model/config/node-paths';
 import { isIdentitySetting, type ServerSettings } from '../../core/model/config/server-settings';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { isBelow } from '../../core/model/observed/evidence';
 import { LockLost, NEVER } from '../../core/model/operation-context';
+import { keysIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, findNodeByName } from '../../core/model/topology';
@@ -28,14 +27,10 @@ import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { SERVER_GID, SERVER_UID } from '../../topologies/servers/inspect-image';
 import { waitUntilLoaded } from '../../topologies/servers/temporary-server';
 import { startNodes } from '../../topologies/start-stop/lifecycle';
-import { keysIn } from '../../topologies/start-stop/master-data';
 import { takeDown } from '../../topologies/start-stop/take-down';
 import { type RecreateStep, type SettleStep, volumeNameFor } from './plans/repair-step';
 import { moveSentinelFile } from './plans/sentinels';
 import { nodeOfStep, type StepContext } from './repair-context';
-
-/** The folder that official images assign to the server's user. */
-const OWN_FOLDER = '/data';
 
 const FILE = 'sentinel.conf';
 
@@ -78,7 +73,7 @@ export async function recreateNode(
 /** How the new container differs from the old one, and what is copied into it. */
 async function changesFor(engine: Engine, node: NodeSnapshot, { change }: RecreateStep): Promise<Changes> {
   const oldId = containerOf(node).id;
-  const folder = node.evidence?.config?.dir || OWN_FOLDER;
+  const folder = node.evidence?.config?.dir || DATA_DIR;
   const copy = (newId: string, signal: AbortSignal) => copyOver(engine, oldId, newId, folder, signal);
   // Newer official images declare no volume, so the data may be in the container itself and would be lost with it.
   const keep = async (newId: string, signal: AbortSignal) => {
@@ -139,7 +134,7 @@ async function sentinelChanges(engine: Engine, node: NodeSnapshot, path: string)
     throw new Failure(text('{0} no longer has a file {1}', node.name, path), { remedies: ['showLog'] });
   const { Mounts } = await inspectContainer(engine, containerOf(node).id);
   const kept = (Mounts ?? []).some(
-    (m) => m.Destination === OWN_FOLDER && (m.Type === 'bind' || !/^[0-9a-f]{64}$/.test(m.Name ?? '')),
+    (m) => m.Destination === DATA_DIR && (m.Type === 'bind' || !/^[0-9a-f]{64}$/.test(m.Name ?? '')),
   );
   const unsaved = node.answer.kind === 'sentinel' ? node.answer : undefined;
   const file = {
@@ -151,11 +146,11 @@ async function sentinelChanges(engine: Engine, node: NodeSnapshot, path: string)
   };
   return {
     difference: {
-      replaceArguments: new Map([[path, `${OWN_FOLDER}/${FILE}`]]),
+      replaceArguments: new Map([[path, `${DATA_DIR}/${FILE}`]]),
       unmount: path,
-      ...(kept ? {} : { volume: { name: volumeNameFor(node), target: OWN_FOLDER } }),
+      ...(kept ? {} : { volume: { name: volumeNameFor(node), target: DATA_DIR } }),
     },
-    fill: (newId, signal) => putFiles(engine, newId, OWN_FOLDER, [file], { signal }),
+    fill: (newId, signal) => putFiles(engine, newId, DATA_DIR, [file], { signal }),
   };
 }
 

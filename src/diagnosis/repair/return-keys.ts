@@ -12,17 +12,12 @@ import {
   lostProtection,
 } from '../../topologies/backup/restore/eviction-protection';
 import { carry, planForMoves } from '../../topologies/slots/carry-beside-keys';
+import { countByDatabase, countKeys } from '../../topologies/slots/count-keys';
 import { askingOf, sendTo } from '../../topologies/slots/key-by-key';
 import { awaitGossip } from '../../topologies/slots/late-gossip';
 import { listKeys } from '../../topologies/slots/list-keys';
 import { differs, migrateAuth, printableKey, sameValue } from '../../topologies/slots/migrate-keys';
-import {
-  countByDatabase,
-  countKeys,
-  type MigrationNode,
-  MigrationNodes,
-  setSlots,
-} from '../../topologies/slots/migration-node';
+import { type MigrationNode, MigrationNodes, setSlots } from '../../topologies/slots/migration-node';
 import { AVOID_RULE_LOSS, lostRulesOfSlot } from '../../topologies/slots/time-series-rules';
 import { seen } from './await-effect';
 import { type Clustered, clusterMasters } from './plans/cluster';

@@ -11,10 +11,11 @@ import {
   nothingChanged,
   throwIfCancelled,
 } from '../../core/model/failure';
+import { isAbsent } from '../../core/model/node-presence';
 import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, findNodeByName, isAbsent } from '../../core/model/topology';
+import { containerOf, findNodeByName } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { rest } from '../../core/wait';

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
+import { ownSlots } from '../../core/model/cluster-facts';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { DrillReport } from '../../core/model/observed/drill-report';
 import { DRILL_KEY } from '../../core/model/observed/interrupted-drill';
 import { keyInSlots } from '../../core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { ownSlots } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';

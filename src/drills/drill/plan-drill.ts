@@ -1,4 +1,5 @@
 import { capabilities } from '../../core/model/capabilities';
+import { ownSlots } from '../../core/model/cluster-facts';
 import { exactDuration, formatDuration } from '../../core/model/format';
 import { sentinelViews } from '../../core/model/health/node-health';
 import { namesOf } from '../../core/model/node-names';
@@ -9,7 +10,7 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Persistence, type Shape, sharesNetwork } from '../../core/model/spec';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { observedRole, ownSlots, sentinelsMaster, topologyStructure } from '../../core/model/topology';
+import { observedRole, sentinelsMaster, topologyStructure } from '../../core/model/topology';
 import { nodeRef } from '../../topologies/failover/failover-plan';
 import { shardFor, successorIn } from '../../topologies/failover/plan-failover';
 import { detectionMs } from '../../topologies/start-stop/succession';

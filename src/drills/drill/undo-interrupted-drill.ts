@@ -1,11 +1,11 @@
 import type { Application } from '../../core/application';
 import { takeOverAttached } from '../../core/docker/containers/helper-container';
 import { Cancelled, errorMessage, Failure } from '../../core/model/failure';
+import { isAbsent, isPaused, isUp } from '../../core/model/node-presence';
 import type { InterruptedDrill } from '../../core/model/observed/interrupted-drill';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { isAbsent, isPaused, isUp } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
 import { drillsOf } from '../../topologies/find-topologies';
 import { explained, type Remark, type Work } from '../../topologies/nodes/node-handle';

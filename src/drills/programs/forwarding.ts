@@ -1,15 +1,9 @@
 import type { Duplex } from 'node:stream';
+import { epochOf, ownSlots } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import { waitingCommands, writingCommands } from '../../core/model/parse/command-flags';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import {
-  epochOf,
-  observedRole,
-  ownSlots,
-  rightfulMaster,
-  sentinelsMaster,
-  votingMasters,
-} from '../../core/model/topology';
+import { observedRole, rightfulMaster, sentinelsMaster, votingMasters } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import { dialTcp, directRoutes } from '../../core/redis/dial';

@@ -1,8 +1,9 @@
 import { isLocalhost } from '../../core/model/addresses/addresses';
+import { peersOf, selfPeer } from '../../core/model/cluster-facts';
 import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes, hostOf, nodeAt, peersOf, selfPeer } from '../../core/model/topology';
+import { dataNodes, hostOf, nodeAt } from '../../core/model/topology';
 import { only } from '../../core/model/util/collections';
 import { subcommands, toAscii } from './command-line';
 

@@ -1,6 +1,7 @@
+import { clusterOf } from '../../core/model/cluster-facts';
 import { decode } from '../../core/model/parse/typed-command';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { addressOf, clusterOf, nodeAt, runIdOf } from '../../core/model/topology';
+import { addressOf, nodeAt, runIdOf } from '../../core/model/topology';
 import { clusterIdOf } from './addresses';
 import { splitLine } from './command-line';
 

@@ -1,4 +1,5 @@
 import { capabilities } from '../../core/model/capabilities';
+import { knows, ownSlots, peersOf, selfPeer } from '../../core/model/cluster-facts';
 import { MASTER_NAME, type StepId } from '../../core/model/exercise-steps';
 import { isBeingDemoted } from '../../core/model/health/node-health';
 import {
@@ -15,14 +16,10 @@ import {
   dataNodes,
   isAt,
   keysOf,
-  knows,
   masterOf,
   mastersOf,
   observedRole,
-  ownSlots,
-  peersOf,
   rightfulMaster,
-  selfPeer,
   sentinelNodes,
   viewsOf,
   votingMasters,

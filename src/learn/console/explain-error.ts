@@ -1,3 +1,4 @@
+import { clusterOf, knows, ownSlots } from '../../core/model/cluster-facts';
 import { currentStep, hidesFindings, MASTER_NAME } from '../../core/model/exercise-steps';
 import { isCommand } from '../../core/model/parse/typed-command';
 import { SLOT_COUNT } from '../../core/model/slot-ranges';
@@ -6,13 +7,10 @@ import { slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
-  clusterOf,
   dataNodes,
-  knows,
   masterOf,
   nodeAt,
   observedRole,
-  ownSlots,
   rightfulMaster,
   rootMaster,
   sentinelNodes,

@@ -1,4 +1,5 @@
 import { isLocalhost } from '../../core/model/addresses/addresses';
+import { clusterOf, knows, ownSlots, peersOf, reportsClusterDown } from '../../core/model/cluster-facts';
 import { currentStep, hidesFindings, MASTER_NAME } from '../../core/model/exercise-steps';
 import { isInLoop } from '../../core/model/health/replica-chains';
 import { hasOption, isCommand } from '../../core/model/parse/typed-command';
@@ -7,16 +8,11 @@ import { countSlots, SLOT_COUNT } from '../../core/model/slot-ranges';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
-  clusterOf,
-  knows,
   masterOf,
   mastersOf,
   nodeAt,
   observedRole,
-  ownSlots,
-  peersOf,
   replicationOf,
-  reportsClusterDown,
   rootMaster,
   sentinelNodes,
   sentinelsMaster,

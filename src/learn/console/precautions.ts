@@ -1,6 +1,7 @@
+import { selfPeer } from '../../core/model/cluster-facts';
 import { hasOption, isCommand } from '../../core/model/parse/typed-command';
 import { type Text, text } from '../../core/model/text';
-import { keysOf, nodeAt, observedRole, replicationOf, selfPeer } from '../../core/model/topology';
+import { keysOf, nodeAt, observedRole, replicationOf } from '../../core/model/topology';
 import { lossByFollowing } from '../../diagnosis/repair/plans/discarded-data';
 import { subcommands, type Typed } from './command-line';
 import { findCommand, type ListedCommand } from './command-list';

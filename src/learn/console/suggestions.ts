@@ -1,12 +1,11 @@
+import { knows, ownSlots } from '../../core/model/cluster-facts';
 import { currentStep, MASTER_NAME } from '../../core/model/exercise-steps';
 import { decode, hasOption, isCommand } from '../../core/model/parse/typed-command';
 import { countSlots, SLOT_COUNT, type SlotRange, slotsInBoth } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
-  knows,
   nodeAt,
   observedRole,
-  ownSlots,
   rootMaster,
   sentinelNodes,
   sentinelsMaster,

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { readLogTail } from '../../core/docker/containers/logs';
 import { readFile } from '../../core/docker/files/files';
+import { ownSlots } from '../../core/model/cluster-facts';
 import type { Seen } from '../../core/model/exercise-progress';
 import { builtInSteps, MASTER_NAME } from '../../core/model/exercise-steps';
 import { existing, warnOf } from '../../core/model/failure';
@@ -9,14 +10,7 @@ import { decode } from '../../core/model/parse/typed-command';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import {
-  containerOf,
-  dataNodes,
-  mastersOf,
-  observedRole,
-  ownSlots,
-  sentinelNodes,
-} from '../../core/model/topology';
+import { containerOf, dataNodes, mastersOf, observedRole, sentinelNodes } from '../../core/model/topology';
 import { getOrCreate } from '../../core/model/util/collections';
 import { deepEqual } from '../../core/model/util/deep-equal';
 import { timeLimits } from '../../core/time-limits';

@@ -1,12 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import type { Engine } from '../../core/docker/engine';
-import { LABEL, writeTopologyLabels } from '../../core/docker/labels';
-import { createVolume, listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
+import { LABEL } from '../../core/docker/labels';
+import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { getOrCreate } from '../../core/model/util/collections';
 import { Emitter } from '../../core/model/util/emitter';
+import { writeBeside } from '../../core/monitor/listing/exercise-records';
 import type { EngineAccess, ServerAccess } from '../../core/monitor/roles';
 import { packRecords, unpackRecords } from '../../core/stored/records';
 import {
@@ -153,13 +154,8 @@ async function writeTranscript(
 ): Promise<void> {
   const { entries, volumes, exists } = await readTranscript(engine, id);
   if (!exists) return;
-  await createVolume(engine, {
-    name: `${name}-${id.slice(0, 8)}-transcript-${randomUUID().slice(0, 8)}`,
-    labels: {
-      ...writeTopologyLabels({ topology: id, name }),
-      [LABEL.transcript]: packTranscript(uniteEntries(entries, more)),
-    },
-  });
+  const labels = { [LABEL.transcript]: packTranscript(uniteEntries(entries, more)) };
+  await writeBeside(engine, { id, name }, `transcript-${randomUUID().slice(0, 8)}`, labels);
   // The topology may have been removed meanwhile.
   const after = await readTranscript(engine, id);
   for (const volume of after.exists ? volumes : after.volumes) await removeVolume(engine, volume);

@@ -1,7 +1,8 @@
+import { ownSlots } from '../../core/model/cluster-facts';
 import { isCommand } from '../../core/model/parse/typed-command';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { ownSlots, sentinelNodes, viewsOf } from '../../core/model/topology';
+import { sentinelNodes, viewsOf } from '../../core/model/topology';
 import { addressAt } from '../console/addresses';
 import {
   lossByLine,

@@ -2,9 +2,10 @@ import { attachContainer, type HelperContainer } from '../../core/docker/contain
 import type { Engine } from '../../core/docker/engine';
 import { startRelay } from '../../core/docker/networks/loopback-relay';
 import { HOST_NAME, isLoopback } from '../../core/model/addresses/addresses';
+import { selfPeer } from '../../core/model/cluster-facts';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { containerOf, selfPeer } from '../../core/model/topology';
+import { containerOf } from '../../core/model/topology';
 import { SERVER_UID } from '../../topologies/servers/inspect-image';
 import type { ListedCommand } from '../console/command-list';
 import { mayWrite } from '../console/precautions';

@@ -4,6 +4,7 @@ import type { HELP } from '../../core/model/exercise-progress';
 import {
   each,
   isBoolean,
+  isCount,
   isString,
   listOf,
   matching,
@@ -36,8 +37,6 @@ export interface ReportData {
   readonly name: string;
   readonly exercises: readonly ExerciseData[];
 }
-
-const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
 
 const isData = objectWith<ReportData>({
   format: (format) => format === FORMAT,

@@ -1,4 +1,4 @@
-import { listTopologyContainers } from '../../core/docker/containers/containers';
+import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import { LABEL } from '../../core/docker/labels';
 import { writeAppliedRecord } from '../../core/docker/records/applied-records';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';

@@ -5,6 +5,7 @@ import { ServerError } from '../../core/redis/reply';
 import { WRITTEN_MS } from '../backup/snapshots/consistent-save';
 import { untilWritten } from '../backup/snapshots/data-files';
 import { sendAll } from '../compare-data/keyspace';
+import { REWRITE } from '../failover/failover-plan';
 import type { NodeHandle } from '../nodes/node-handle';
 import { readMemory } from '../nodes/node-state';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
@@ -14,8 +15,6 @@ import { AVOID_MEMORY_LOSS, isTighter, memoryLoss, type Values } from './setting
 
 /** A node did not take a setting, and all nodes have their previous values again. */
 export class SettingsRestored extends Failure {}
-
-const REWRITE = ['CONFIG', 'REWRITE'];
 
 type Write = (node: NodeHandle, values: Values, operation: OperationContext) => Promise<unknown>;
 

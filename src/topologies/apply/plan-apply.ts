@@ -3,13 +3,13 @@ import { namesIn } from '../../core/model/config/directives';
 import { announcedFor } from '../../core/model/connection-info';
 import { Failure } from '../../core/model/failure';
 import { isFullCache, type Memory } from '../../core/model/memory-limits';
-import { formatSlots, rangesOf } from '../../core/model/slot-ranges';
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { lacksContext, machineToWaitFor } from '../create/placement';
+import { stillMigrating } from '../slots/plans/moves';
 import {
   type ApplyPlan,
   type ApplyStep,
@@ -65,13 +65,7 @@ function assertNothingUnfinished(topology: TopologySnapshot): void {
   if (joining)
     throw new Failure(text('{0} is still being added. First finish adding it, or remove it', joining));
   const open = openSlots(topology);
-  if (open.length > 0)
-    throw new Failure(
-      text(
-        'Slots {0} are still being migrated. Finish or undo that migration first.',
-        formatSlots(rangesOf(open)),
-      ),
-    );
+  if (open.length > 0) throw new Failure(stillMigrating(open));
 }
 
 /** A node that missed a change would bring the old state back. @throws Failure */

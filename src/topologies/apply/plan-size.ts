@@ -1,6 +1,7 @@
+import { ownSlots } from '../../core/model/cluster-facts';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { membersOf, observedRole, ownSlots, type Shard, topologyStructure } from '../../core/model/topology';
+import { membersOf, observedRole, type Shard, topologyStructure } from '../../core/model/topology';
 import { type MasterSlots, type MovePlan, slotsByMaster } from '../slots/plans/moves';
 import { DEFAULT_THRESHOLD, planRebalance } from '../slots/plans/plan-migration';
 import type { SizeStep } from './apply-plan';

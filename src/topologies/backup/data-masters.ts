@@ -1,10 +1,11 @@
 import type { Engine } from '../../core/docker/engine';
+import { clusterOf, ownSlots } from '../../core/model/cluster-facts';
 import { existing, Failure } from '../../core/model/failure';
 import { describeMissing } from '../../core/model/health/describe-missing';
 import { openSlots, slotOwners } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { clusterOf, keysOf, ownSlots, topologyStructure } from '../../core/model/topology';
+import { keysOf, topologyStructure } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { runningImage } from '../servers/running-image';

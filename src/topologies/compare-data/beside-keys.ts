@@ -1,6 +1,7 @@
 /** What a server keeps beside its keys. */
 
 import { hasSearchModule } from '../../core/model/parse/beside-keys';
+import { keysIn } from '../../core/model/parse/info';
 import type { Command } from '../../core/redis/reply';
 import type { BesideKeys, Library } from '../slots/plans/plan-carrying';
 import { fieldOf, infoOf, listOf, runIfKnown, type Server, settingOf } from './keyspace';
@@ -51,3 +52,8 @@ export async function readBesideKeys(id: string, server: Server): Promise<Beside
   const migratesIndexes = !info.has('valkey_version') && Number(version) >= MIGRATES_INDEXES;
   return migratesIndexes ? { ...found, indexesSpreadBy: 'atomicMigration' } : found;
 }
+
+export const hasData = async (server: Server): Promise<boolean> =>
+  keysIn(await infoOf(server, 'keyspace')) > 0 ||
+  (await librariesOf(server)).size > 0 ||
+  (await indexesOf(server)).length > 0;

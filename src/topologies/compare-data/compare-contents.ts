@@ -1,9 +1,9 @@
 /** Compares all the data of two servers, also while their writes are paused. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { clusterOf } from '../../core/model/cluster-facts';
 import { hasSearchModule, hasUnknownModule } from '../../core/model/parse/beside-keys';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import { clusterOf } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ownConnection } from '../nodes/node-handle';
 import { indexesOf, type Libraries, librariesOf } from './beside-keys';

@@ -1,6 +1,7 @@
 import { Failure } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import type { OperationContext } from '../../core/model/operation-context';
+import { keysIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { ServerAccess } from '../../core/monitor/roles';
@@ -8,7 +9,7 @@ import { ownConnection } from '../nodes/node-handle';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { librariesOf } from './beside-keys';
 import { type Comparer, comparerOf, type Verdict } from './compare-keys';
-import { infoOf, keysIn, runIn, type Server, scanKeys, tryIn } from './keyspace';
+import { infoOf, runIn, type Server, scanKeys, tryIn } from './keyspace';
 
 export type Comparison =
   | { readonly kind: 'same' }

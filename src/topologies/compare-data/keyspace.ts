@@ -110,9 +110,6 @@ export function keyCounts(info: ReadonlyMap<string, string>): Map<number, number
 
 export const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);
 
-/** The number of keys in all databases, according to INFO. */
-export const keysIn = (info: ReadonlyMap<string, string>): number => sum(keyCounts(info).values());
-
 /** All keys of a server, a page at a time. @param filter options of SCAN. @throws Failure, Cancelled */
 export async function* scanKeys(
   server: Server,

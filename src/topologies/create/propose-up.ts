@@ -1,5 +1,5 @@
 import type { Application } from '../../core/application';
-import { listAllContainers } from '../../core/docker/containers/containers';
+import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { isNetworkEncrypted } from '../../core/docker/networks/networks';
 import { startableNodes } from '../../core/model/capabilities';
 import { projectOf } from '../../core/model/compose-labels';

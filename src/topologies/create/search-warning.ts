@@ -1,10 +1,11 @@
 import { startRelay } from '../../core/docker/networks/loopback-relay';
 import { isLoopback } from '../../core/model/addresses/addresses';
+import { ownSlots } from '../../core/model/cluster-facts';
 import { isAnnouncedSearch } from '../../core/model/config/loopback-relay';
 import { announcedFor } from '../../core/model/connection-info';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, hostOf, ownSlots } from '../../core/model/topology';
+import { containerOf, hostOf } from '../../core/model/topology';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { searchVersionIn } from '../../core/redis/queries/query-evidence';
 import { SEARCH_ADVICE, SEARCH_HANGS } from './announced-search';

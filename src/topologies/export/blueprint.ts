@@ -1,4 +1,5 @@
 import { HOST_NAME } from '../../core/model/addresses/addresses';
+import { ownSlots } from '../../core/model/cluster-facts';
 import { dataUserLines, sentinelUserLines, type Users } from '../../core/model/config/acl';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
 import type { ServerVersion } from '../../core/model/images/server-version';
@@ -14,7 +15,7 @@ import {
   sharesNetwork,
   USUAL_RIGHTS,
 } from '../../core/model/spec';
-import { containerOf, dataNodes, ownSlots, topologyStructure } from '../../core/model/topology';
+import { containerOf, dataNodes, topologyStructure } from '../../core/model/topology';
 import { freeName } from '../../core/model/validate-spec';
 import { allotSlots, type NodesConfLine, nodesConfText } from '../create/cluster-config';
 import { redisConf, SENTINEL_TIMINGS } from '../create/server-config';

@@ -1,10 +1,11 @@
+import { ownSlots } from '../../core/model/cluster-facts';
 import { isBeingWired } from '../../core/model/exercise-steps';
 import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { configWord } from '../../core/model/quoting';
 import { countSlots, SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes, ownSlots, rightfulMaster, topologyStructure } from '../../core/model/topology';
+import { dataNodes, rightfulMaster, topologyStructure } from '../../core/model/topology';
 import { SENTINEL_TIMINGS, setLogin } from '../create/server-config';
 import { intendedShards, type SentinelSettings, type WiredShard } from './blueprint';
 

@@ -167,7 +167,7 @@ export async function electReplica(
   return checks;
 }
 
-const saysItIs = (node: FailoverNode) => roleOf(node, 500).catch((error: unknown) => errorMessage(error));
+const saysItIs = (node: FailoverNode) => roleOf(node, 500).catch(errorMessage);
 
 /**
  * Checks that every responding node knows the new master, and that the shard's replicas follow it and receive its

@@ -1,3 +1,4 @@
+import { HELLO_CHANNEL } from '../../core/model/config/acl-rules';
 import { Failure, nothingChanged } from '../../core/model/failure';
 import { parseClientList } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -6,8 +7,6 @@ import { hostOf, isLocked, sentinelNodes } from '../../core/model/topology';
 import type { ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import { settleAll } from '../nodes/wait';
 import { assertUnlocked, type SentinelClient, sentinelClients, uninformedSentinels } from './unaccounted';
-
-const HELLO_CHANNEL = '__sentinel__:hello';
 
 interface Watchers {
   readonly clients: readonly SentinelClient[];

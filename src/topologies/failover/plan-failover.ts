@@ -1,6 +1,7 @@
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import { hasLostEveryone } from '../../core/model/answers/peer-reports';
 import { isStopped } from '../../core/model/capabilities';
+import { clusterOf } from '../../core/model/cluster-facts';
 import {
   areComparable,
   backupNotice,
@@ -17,7 +18,6 @@ import { isMajority, majorityOf } from '../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
-  clusterOf,
   isLocked,
   keysOf,
   lagBytes,

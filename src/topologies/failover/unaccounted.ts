@@ -1,3 +1,4 @@
+import { isMasterElsewhere } from '../../core/model/cluster-facts';
 import { Failure, nothingChanged } from '../../core/model/failure';
 import { sentinelViews } from '../../core/model/health/node-health';
 import type { ListedClient } from '../../core/model/parse/client-list';
@@ -8,7 +9,6 @@ import {
   findNodeByName,
   hostOf,
   isLocked,
-  isMasterElsewhere,
   masterOf,
   nodeAt,
   observedRole,

@@ -1,9 +1,10 @@
+import { ownSlots } from '../../core/model/cluster-facts';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { needsClusterRefresh } from '../../core/model/observed/time-series';
 import { NEVER, type OperationContext } from '../../core/model/operation-context';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { observedRole, ownSlots } from '../../core/model/topology';
+import { observedRole } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { searchVersionIn } from '../../core/redis/queries/query-evidence';

@@ -1,22 +1,20 @@
 /** Which data is at stake when the two sides of a partition meet again. */
 
+import { epochOf, peersOf, selfPeer } from '../../core/model/cluster-facts';
 import { hasAllWritesOf } from '../../core/model/copies/compare-replies';
+import { isUp } from '../../core/model/node-presence';
 import { areSeparated } from '../../core/model/observed/partition';
 import { type SlotRange, slotsInBoth } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import {
   dataNodes,
-  epochOf,
   isAt,
-  isUp,
   masterOf,
   mastersOf,
   nodeAt,
   observedRole,
-  peersOf,
   promotedIn,
   rootMaster,
-  selfPeer,
   sentinelNodes,
   viewsOf,
 } from '../../core/model/topology';

@@ -6,6 +6,7 @@
 import { removePauseRecords } from '../../core/docker/records/partition-records';
 import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { Backup } from '../../core/model/backup';
+import { selfPeer } from '../../core/model/cluster-facts';
 import {
   afterChanges,
   errorMessage,
@@ -17,22 +18,14 @@ import {
   warnOf,
 } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
+import { isUp } from '../../core/model/node-presence';
 import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import { addressOf, parseClientList } from '../../core/model/parse/client-list';
 import { answeredIn, parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import {
-  hostOf,
-  isAt,
-  isUp,
-  mastersOf,
-  observedRole,
-  replicationOf,
-  selfPeer,
-  viewsOf,
-} from '../../core/model/topology';
+import { hostOf, isAt, mastersOf, observedRole, replicationOf, viewsOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { holderIn } from '../../core/docker/containers/container-row';
-import { listTopologyContainers, removeContainer } from '../../core/docker/containers/containers';
+import { removeContainer } from '../../core/docker/containers/containers';
+import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { readFile } from '../../core/docker/files/files';
 import { listLocalImages } from '../../core/docker/images/images';

@@ -1,6 +1,7 @@
 /** What a creation leaves behind if it is killed early, and whether that is worth keeping. */
 
-import { listTopologyContainers, removeContainer } from '../../core/docker/containers/containers';
+import { removeContainer } from '../../core/docker/containers/containers';
+import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { readBeginning } from '../../core/docker/files/files';
 import { LABEL } from '../../core/docker/labels';
@@ -10,11 +11,11 @@ import { listAllLeaseVolumes, listTopologyVolumes } from '../../core/docker/volu
 import { isWorkOn, readAnnouncement } from '../../core/locks/work-lease';
 import { DATA_DIR } from '../../core/model/config/node-paths';
 import { Failure } from '../../core/model/failure';
+import { isUp } from '../../core/model/node-presence';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Spec } from '../../core/model/spec';
 import { text } from '../../core/model/text';
-import { isUp } from '../../core/model/topology';
 import { wasConnected } from '../../core/monitor/listing/completion-marks';
 import type { NodeControl } from '../../core/monitor/roles';
 import { readNodeVolume } from '../../core/stored/node-volumes';

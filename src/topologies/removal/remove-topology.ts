@@ -1,5 +1,6 @@
 import { type ContainerRow, holderIn } from '../../core/docker/containers/container-row';
-import { listTopologyContainers, removeContainer } from '../../core/docker/containers/containers';
+import { removeContainer } from '../../core/docker/containers/containers';
+import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { engineTrouble } from '../../core/docker/engine-errors';
 import { LABEL } from '../../core/docker/labels';

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { listTopologyContainers } from '../../core/docker/containers/containers';
+import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import { startServer } from '../../core/docker/containers/start-server';
 import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';

@@ -1,6 +1,7 @@
 import type { Engine } from '../../core/docker/engine';
 import { exec } from '../../core/docker/exec/exec';
 import { assertChecks } from '../../core/model/checks';
+import { ownSlots } from '../../core/model/cluster-facts';
 import { Failure, isFailure, warnOf } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -10,7 +11,7 @@ import type { Login } from '../../core/model/secrets';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { masterNameOf, type SentinelSpec, type Spec } from '../../core/model/spec';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, observedRole, ownSlots } from '../../core/model/topology';
+import { containerOf, observedRole } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { removeUnkeptSnapshots } from '../backup/snapshots/data-files';
 import { replicateFrom, waitForServer } from '../create/configure-replication';

@@ -1,7 +1,8 @@
+import { ownSlots } from '../../core/model/cluster-facts';
 import { formatCount } from '../../core/model/format';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { keysOf, observedRole, ownSlots, topologyStructure } from '../../core/model/topology';
+import { keysOf, observedRole, topologyStructure } from '../../core/model/topology';
 
 /**
  * The loss if a node is removed that may have the last copy of some data; undefined if a responding node has it too. A

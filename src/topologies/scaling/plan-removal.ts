@@ -1,3 +1,4 @@
+import { clusterOf, ownSlots, peersOf, selfPeer } from '../../core/model/cluster-facts';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
 import { namesOf } from '../../core/model/node-names';
 import type { NodeRef } from '../../core/model/node-ref';
@@ -8,17 +9,13 @@ import { openSlots } from '../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
-  clusterOf,
   containerOf,
   dataNodes,
   hostOf,
   mastersOf,
   membersOf,
   observedRole,
-  ownSlots,
-  peersOf,
   type Shard,
-  selfPeer,
   topologyStructure,
   votingMasters,
 } from '../../core/model/topology';

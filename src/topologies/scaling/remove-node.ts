@@ -1,13 +1,11 @@
 import type { Migrations } from '../../core/activity/running-migrations';
-import {
-  listTopologyContainers,
-  removeContainer,
-  stopContainer,
-} from '../../core/docker/containers/containers';
+import { removeContainer, stopContainer } from '../../core/docker/containers/containers';
+import { listTopologyContainers } from '../../core/docker/containers/list-containers';
 import type { Engine } from '../../core/docker/engine';
 import { LABEL } from '../../core/docker/labels';
 import { removeVolume } from '../../core/docker/volumes/volumes';
 import { assertChecks } from '../../core/model/checks';
+import { ownSlots } from '../../core/model/cluster-facts';
 import {
   afterChanges,
   Cancelled,
@@ -23,7 +21,7 @@ import { NEVER, type OperationContext, refuseLoss } from '../../core/model/opera
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { containerOf, observedRole, ownSlots, runIdOf, topologyStructure } from '../../core/model/topology';
+import { containerOf, observedRole, runIdOf, topologyStructure } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { isLoading } from '../../core/redis/reply';

@@ -3,7 +3,7 @@ import { readFile } from '../../core/docker/files/files';
 import { sentinelPasswordLines, sentinelsKnowUsers } from '../../core/model/config/acl';
 import { directivesIn } from '../../core/model/config/directives';
 import { SENTINEL_CONF } from '../../core/model/config/node-paths';
-import { errorMessage, existing } from '../../core/model/failure';
+import { existing, warnOf } from '../../core/model/failure';
 import type { ServerVersion } from '../../core/model/images/server-version';
 import { NEVER } from '../../core/model/operation-context';
 import { addressOf, OWN_CLIENT_NAME, parseClientList } from '../../core/model/parse/client-list';
@@ -41,16 +41,11 @@ export async function closeSentinels(monitor: NodeControl, topologyId: string): 
 
   /** @returns the sentinels for which `act` neither failed nor returned false */
   async function thoseThat(all: Sentinel[], act: (one: Sentinel) => Promise<unknown>): Promise<Sentinel[]> {
-    const results = await settleAll(
-      all.map((one) =>
-        act(one).catch((error: unknown) => {
-          if (!isForeseen(error)) throw error;
-          monitor.log.warn(`${one.node.name} may still need no login: ${errorMessage(error)}`);
-          return false;
-        }),
-      ),
-    );
-    return all.filter((_, i) => results[i] !== false);
+    const stillOpen = ({ node }: Sentinel) =>
+      warnOf(monitor.log, `${node.name} may still need no login`, isForeseen);
+    const succeeds = (one: Sentinel) => act(one).then((result) => result !== false, stillOpen(one));
+    const results = await settleAll(all.map(succeeds));
+    return all.filter((_, i) => results[i]);
   }
 }
 

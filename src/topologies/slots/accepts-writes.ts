@@ -6,7 +6,8 @@ import { timeLimits } from '../../core/time-limits';
 import { poll } from '../../core/wait';
 import { failWith } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import type { CountedMove, MigrationNode, MigrationNodes } from './migration-node';
+import type { CountedMove } from './count-keys';
+import type { MigrationNode, MigrationNodes } from './migration-node';
 
 /** A replica that has just connected counts once it has acknowledged, which it does every second. In ms. */
 const ACKNOWLEDGED_MS = 2500;

@@ -10,18 +10,11 @@ import { ConnectionLost, isLoading, ServerError } from '../../core/redis/reply';
 import { settleAll } from '../nodes/wait';
 import { assertAcceptWrites } from './accepts-writes';
 import { carryAgain } from './carry-beside-keys';
+import { type CountedMove, countKeys, keysIn } from './count-keys';
 import { HandoverGuard, listJobs, PauseRefused, withWritesPaused } from './handover-guard';
 import { KeysMissing, readRemovals } from './key-ledger';
 import type { MigrationContext } from './migrate';
-import {
-  type CountedMove,
-  countKeys,
-  keysIn,
-  MAX_REPEATS,
-  type MigrationNode,
-  type MigrationNodes,
-  ownsAny,
-} from './migration-node';
+import { MAX_REPEATS, type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
 import { atomicBatchesOf, dropsRejectedKeys, migrationTasks } from './plans/migration-method';
 
 /** How often servers are asked for the progress, in ms. */

@@ -1,12 +1,13 @@
 /** Gives masters the function libraries and search indexes of those whose slots or place they take. */
 
+import { ownSlots } from '../../core/model/cluster-facts';
 import { Failure } from '../../core/model/failure';
 import { namesOf } from '../../core/model/node-names';
 import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { MoveMethod } from '../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { mastersOf, ownSlots } from '../../core/model/topology';
+import { mastersOf } from '../../core/model/topology';
 import { distinctBy, getOrCreate } from '../../core/model/util/collections';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';

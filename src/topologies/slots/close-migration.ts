@@ -14,6 +14,7 @@ import { assertAcceptWrites } from './accepts-writes';
 import { carryAgain, planForMoves } from './carry-beside-keys';
 import { prepareMoves } from './check-moves';
 import { closeEmptySlots } from './close-slots';
+import { type CountedMove, countKeys, countMoves, keysIn } from './count-keys';
 import { assertOneDatabase, LISTED, moveKeyByKey, type TransferKind } from './key-by-key';
 import { KeysMissing } from './key-ledger';
 import { awaitGossip } from './late-gossip';
@@ -22,10 +23,6 @@ import { ignoreCancelled, type MigrationContext, migrate } from './migrate';
 import { MigrateConnections } from './migrate-connections';
 import { CircuitBreaker, KeyConflict, migrateKeys } from './migrate-keys';
 import {
-  type CountedMove,
-  countKeys,
-  countMoves,
-  keysIn,
   type MigrationNode,
   monitoredOwners,
   ownsAny,

@@ -6,7 +6,8 @@ import { text } from '../../core/model/text';
 import { type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { failWith } from '../nodes/node-handle';
-import { countKeys, type MigrationNode, setSlots } from './migration-node';
+import { countKeys } from './count-keys';
+import { type MigrationNode, setSlots } from './migration-node';
 
 /** A master that was seen working is not replaced within this time: an election alone begins after 500 ms. In ms. */
 const SAFE_MS = 1000;

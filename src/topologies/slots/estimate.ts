@@ -8,8 +8,9 @@ import { mastersOf } from '../../core/model/topology';
 import type { NodeControl, ServerAccess } from '../../core/monitor/roles';
 import { timeLimits } from '../../core/time-limits';
 import { safeMethod } from './check-moves';
+import { countMoves, keysIn } from './count-keys';
 import { estimateBytes } from './measure-slots';
-import { countMoves, keysIn, monitoredOwners } from './migration-node';
+import { monitoredOwners } from './migration-node';
 import { movesProblem } from './plans/moves';
 
 /**

@@ -9,7 +9,8 @@ import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
 import { explained, failWith } from '../nodes/node-handle';
 import type { HoldRecords } from '../start-stop/holds';
-import { type CountedMove, type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
+import type { CountedMove } from './count-keys';
+import { type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
 import { migrationTasks } from './plans/migration-method';
 
 const ANSWER_MS = 5000;

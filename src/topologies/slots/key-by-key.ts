@@ -1,9 +1,9 @@
+import { ownSlots } from '../../core/model/cluster-facts';
 import { Failure, nothingChanged } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
 import { countSlots } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { ownSlots } from '../../core/model/topology';
 import { timeLimits } from '../../core/time-limits';
 import { poll } from '../../core/wait';
 import {
@@ -15,6 +15,7 @@ import {
 import { forEachLimit, settleAll } from '../nodes/wait';
 import { carryAgain } from './carry-beside-keys';
 import { SlotTakeover } from './close-slots';
+import { type CountedMove, countKeys } from './count-keys';
 import { awaitGossip } from './late-gossip';
 import { listKeys } from './list-keys';
 import type { MigrationContext } from './migrate';
@@ -27,14 +28,7 @@ import {
   printableKey,
   sameValue,
 } from './migrate-keys';
-import {
-  type CountedMove,
-  countKeys,
-  type MigrationNode,
-  ownsAny,
-  replicatesSlots,
-  setSlots,
-} from './migration-node';
+import { type MigrationNode, ownsAny, replicatesSlots, setSlots } from './migration-node';
 import { batchesOf, CallSize, type CountedSlot, paceFor, splitTrial } from './plans/migration-method';
 import { allKeysIn, type Listed, readLimits, refuseUnmovable, type TargetLimits } from './target-limits';
 

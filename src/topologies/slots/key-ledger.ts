@@ -6,7 +6,8 @@ import { type Text, text } from '../../core/model/text';
 import { timeLimits } from '../../core/time-limits';
 import { explained } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { countKeys, type MigrationNode } from './migration-node';
+import { countKeys } from './count-keys';
+import type { MigrationNode } from './migration-node';
 
 /** Batches share a reading of this age, in ms. An older one would explain more missing keys than it should. */
 const SHARED_MS = 1000;

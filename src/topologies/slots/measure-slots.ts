@@ -5,7 +5,8 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { type BytesReply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { readMemory } from '../nodes/node-state';
-import { type CountedMove, keysIn, type MigrationNode } from './migration-node';
+import { type CountedMove, keysIn } from './count-keys';
+import type { MigrationNode } from './migration-node';
 
 /** Elements that are measured per collection. Measuring all would block the server for large ones. */
 const SAMPLES = '100';

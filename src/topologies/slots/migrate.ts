@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MigrationControl, Migrations } from '../../core/activity/running-migrations';
+import { clusterOf } from '../../core/model/cluster-facts';
 import { Cancelled, errorMessage, Failure, ignoring, isA, onFailure } from '../../core/model/failure';
+import { isUp } from '../../core/model/node-presence';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import { configSignature } from '../../core/model/parse/cluster-nodes';
 import type { Login } from '../../core/model/secrets';
@@ -14,7 +16,7 @@ import type {
 import { openSlots } from '../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
-import { clusterOf, isUp, mastersOf, observedRole } from '../../core/model/topology';
+import { mastersOf, observedRole } from '../../core/model/topology';
 import { awaitSlowNodes } from '../../core/monitor/await-slow-nodes';
 import type { NodeControl, TopologyReader } from '../../core/monitor/roles';
 import { explained, failWith, type Task } from '../nodes/node-handle';

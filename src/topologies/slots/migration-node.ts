@@ -1,15 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
 import { causedBy, Failure } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
-import { eachSlot, includesSlot } from '../../core/model/slot-ranges';
-import type { Move } from '../../core/model/slots/migration-progress';
+import { includesSlot } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { hostOf, masterOf, observedRole, ownSlots, selfPeer } from '../../core/model/topology';
+import { hostOf, masterOf, observedRole } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';
-import { countSlotKeys, type DatabaseCounts, sumOf } from '../../core/redis/queries/query-evidence';
 import { headOf, isQuestion } from '../../core/redis/queries/questions';
 import {
   type BytesReply,
@@ -20,9 +19,9 @@ import {
 } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Server } from '../compare-data/keyspace';
-import { failWith, retryable } from '../nodes/node-handle';
+import { failWith } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import { type CountedSlot, SWIFT } from './plans/migration-method';
+import { SWIFT } from './plans/migration-method';
 
 /**
  * Connections for calls that move keys: as many as the fastest pace uses, since the server executes them one at a time
@@ -252,46 +251,6 @@ export async function ownsAny(
   const own = peers.find((peer) => peer.id === clusterId)?.slots ?? [];
   return slots.some((slot) => includesSlot(own, slot));
 }
-
-/** Number of keys that a node has in each slot, whether it owns the slot or not. @throws Failure naming the node */
-export const countKeys = async (
-  node: Pick<MigrationNode, 'name' | 'control'>,
-  slots: readonly number[],
-): Promise<number[]> => sumOf(await countByDatabase(node, slots));
-
-/** Like {@link countKeys}, for each database that has keys. @throws Failure naming the node */
-export async function countByDatabase(
-  site: Pick<MigrationNode, 'name' | 'control'>,
-  slots: readonly number[],
-): Promise<DatabaseCounts> {
-  return countSlotKeys(site.control, slots, timeLimits.slowReply).catch((error: unknown) => {
-    throw retryable(text('{0} did not return key counts', site.name), error);
-  });
-}
-
-/** A move with the number of keys its owner counts in each slot. */
-export interface CountedMove {
-  readonly from: string;
-  readonly to: string;
-  readonly slots: readonly CountedSlot[];
-}
-
-/** Asks the owners for their key counts. @throws Failure naming the node that did not respond */
-export function countMoves(
-  moves: readonly Move[],
-  owner: (nodeId: string) => Promise<{ readonly name: string; readonly control: NodeConnection }>,
-): Promise<CountedMove[]> {
-  return Promise.all(
-    moves.map(async ({ from, to, slots }) => {
-      const all = [...eachSlot(slots)];
-      const counts = await countKeys(await owner(from), all);
-      return { from, to, slots: all.map((slot, i) => ({ slot, keys: counts[i] ?? 0 })) };
-    }),
-  );
-}
-
-export const keysIn = (moves: readonly CountedMove[]): number =>
-  moves.reduce((sum, { slots }) => sum + slots.reduce((n, { keys }) => n + keys, 0), 0);
 
 /** For {@link countMoves}, before a migration has connections of its own. */
 export const monitoredOwners =

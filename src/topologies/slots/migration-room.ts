@@ -17,8 +17,9 @@ import { hasContainer, masterOf } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { memoryAfterEviction, readMemory } from '../nodes/node-state';
 import { settleAll } from '../nodes/wait';
+import { type CountedMove, keysIn } from './count-keys';
 import { measureSlots } from './measure-slots';
-import { type CountedMove, keysIn, type MigrationNodes } from './migration-node';
+import type { MigrationNodes } from './migration-node';
 
 /** How often the progress of measuring is reported, in ms. */
 const REPORT_MS = 1000;

@@ -11,9 +11,10 @@ import { assertAcceptWrites } from './accepts-writes';
 import { moveAtomically } from './atomic';
 import { awaitIndexes, carryAgain, planForMoves } from './carry-beside-keys';
 import { prepareMoves, safeMethod } from './check-moves';
+import { type CountedMove, countMoves, keysIn } from './count-keys';
 import { moveKeyByKey } from './key-by-key';
 import { type MigrationContext, migrate } from './migrate';
-import { type CountedMove, countMoves, keysIn, monitoredOwners } from './migration-node';
+import { monitoredOwners } from './migration-node';
 import { movesProblem } from './plans/moves';
 import type { CarryingPlan } from './plans/plan-carrying';
 

@@ -5,14 +5,9 @@ import { ServerError } from '../../core/redis/reply';
 import { loadedModules } from '../backup/restore/modules';
 import { SERIES_TYPE } from '../backup/restore/time-series';
 import { fieldOf, listOf, runIn, type Server, scanKeys, tryIn } from '../compare-data/keyspace';
+import { type CountedMove, keysIn } from './count-keys';
 import { printableKey } from './migrate-keys';
-import {
-  type CountedMove,
-  keysIn,
-  type MigrationNode,
-  type MigrationNodes,
-  serverOf,
-} from './migration-node';
+import { type MigrationNode, type MigrationNodes, serverOf } from './migration-node';
 
 const AT_ONCE = 1000;
 

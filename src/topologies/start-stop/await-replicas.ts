@@ -1,8 +1,9 @@
 import { errorMessage } from '../../core/model/failure';
+import { isUp } from '../../core/model/node-presence';
 import type { Info } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { isUp, observedRole } from '../../core/model/topology';
+import { observedRole } from '../../core/model/topology';
 import type { TopologyReader } from '../../core/monitor/roles';
 import { rest } from '../../core/wait';
 import { isServerTrouble, type Work } from '../nodes/node-handle';

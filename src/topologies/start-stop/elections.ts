@@ -1,20 +1,13 @@
 /** A master that comes back during an election accepts writes until it is demoted, and they are lost. */
 
+import { peersById, selfPeer } from '../../core/model/cluster-facts';
 import { sentinelViews } from '../../core/model/health/node-health';
+import { isAbsent, isPresent } from '../../core/model/node-presence';
 import { HELD } from '../../core/model/observed/hold';
 import { isMajority } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import {
-  isAbsent,
-  isPresent,
-  masterOf,
-  nodeAt,
-  peersById,
-  selfPeer,
-  sentinelsMaster,
-  votingMasters,
-} from '../../core/model/topology';
+import { masterOf, nodeAt, sentinelsMaster, votingMasters } from '../../core/model/topology';
 import { waitWhile } from '../../core/wait';
 import { failingOver } from '../failover/plan-failover';
 import { isBeforePromotion } from '../failover/sentinel-reset';

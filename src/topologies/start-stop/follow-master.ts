@@ -1,10 +1,11 @@
 /** Makes a node that comes back a replica of the present master. As a second master, it would accept writes and discard them. */
 
 import { hasRunNoWrite, isUnchanged, versionOf } from '../../core/model/copies/running-copy';
+import { isAbsent } from '../../core/model/node-presence';
 import { type Info, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { isAbsent, masterOf, rootMaster } from '../../core/model/topology';
+import { masterOf, rootMaster } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { backUpNode } from '../backup/create-backup';
 import {

@@ -13,6 +13,7 @@ import { forgetEndedAbsences } from '../../core/docker/records/absence-records';
 import { forgetStopRecords } from '../../core/docker/records/stop-records';
 import { forgetMembers, rememberMembers } from '../../core/docker/records/stopped-topologies';
 import { afterChanges, failAfter } from '../../core/model/failure';
+import { isUp } from '../../core/model/node-presence';
 import { LockLost, NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { sharesNetwork } from '../../core/model/spec';
@@ -21,7 +22,6 @@ import {
   containerOf,
   dataNodes,
   hasContainer,
-  isUp,
   observedRole,
   topologyStructure,
 } from '../../core/model/topology';

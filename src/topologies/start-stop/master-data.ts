@@ -1,7 +1,7 @@
 /** What INFO says about the data of a master, before it stops and after it or a successor is back. */
 
 import type { Position } from '../../core/model/copies/copy';
-import type { Info } from '../../core/model/parse/info';
+import { type Info, inAllDatabases, keysIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { observedRole } from '../../core/model/topology';
 import { type PauseMethod, pauseMethodOf } from '../failover/failover-plan';
@@ -25,15 +25,6 @@ export function hasReached(info: Info, { replicationId, offset }: Position): boo
   const reached = offsetIn(info, replicationId);
   return reached === undefined ? undefined : reached >= offset;
 }
-
-/** The sum of a field of the lines in INFO keyspace. */
-function inAllDatabases(info: Info, field: RegExp): number {
-  let sum = 0;
-  for (const [name, line] of info) if (/^db\d+$/.test(name)) sum += Number(field.exec(line)?.[1] ?? 0);
-  return sum;
-}
-
-export const keysIn = (info: Info): number => inAllDatabases(info, /\bkeys=(\d+)/);
 
 /** Whether a server's append-only file lacks writes that it has acknowledged. */
 export const failsToAppend = (info: Info): boolean =>

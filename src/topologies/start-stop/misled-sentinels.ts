@@ -12,6 +12,7 @@ import {
 } from '../../core/docker/records/take-down-records';
 import { errorMessage, Failure, withAdvice } from '../../core/model/failure';
 import { someNames } from '../../core/model/node-names';
+import { isUp } from '../../core/model/node-presence';
 import type { SentinelPause } from '../../core/model/observed/sentinel-pause';
 import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -19,7 +20,6 @@ import { type Text, text } from '../../core/model/text';
 import {
   containerOf,
   findNodeByName,
-  isUp,
   masterOf,
   nodeAt,
   observedRole,

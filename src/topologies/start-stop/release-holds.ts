@@ -10,19 +10,12 @@ import {
 } from '../../core/model/copies/take-down-record';
 import { errorMessage, warnOf } from '../../core/model/failure';
 import { someNames } from '../../core/model/node-names';
+import { isPaused, isUp } from '../../core/model/node-presence';
 import { HELD, type Hold } from '../../core/model/observed/hold';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import {
-  chosenIn,
-  isPaused,
-  isUp,
-  masterOf,
-  observedRole,
-  sentinelsMaster,
-  viewsOf,
-} from '../../core/model/topology';
+import { chosenIn, masterOf, observedRole, sentinelsMaster, viewsOf } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { readStartup } from '../../core/startup/read-startup';
 import { rest } from '../../core/wait';

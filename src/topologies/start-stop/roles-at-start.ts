@@ -1,12 +1,13 @@
 /** A server starts in the role that its command or file gives it, which may be from before a failover. */
 
+import { peersOf, selfPeer } from '../../core/model/cluster-facts';
 import { errorMessage } from '../../core/model/failure';
 import { sentinelViews } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
 import { LockLost } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { findNodeByName, nodeAt, peersOf, selfPeer, sentinelsMaster } from '../../core/model/topology';
+import { findNodeByName, nodeAt, sentinelsMaster } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import { nodeRef, type Promotion, replicaOfCommand } from '../failover/failover-plan';
 import { newMasterRef } from '../failover/master-address';
@@ -17,6 +18,7 @@ import { isForeseen, type Task } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { NotYet, waitUntil } from '../nodes/wait';
 import { FAILED_OVER_MS } from './elections';
+import { promotedFirst } from './newest-copy/decision';
 import { namedBySentinels } from './succession';
 
 /**
@@ -103,6 +105,3 @@ export function placeOf(now: TopologySnapshot, { id }: NodeSnapshot): NodeRef {
   )?.view;
   return view ? { ...nodeRef(master), ip: view.masterIp, port: view.masterPort } : newMasterRef(now, master);
 }
-
-export const promotedFirst = (old: string, heir: string): Text =>
-  text('{0} has lost data that its replicas still have, so {1} is promoted to master first', old, heir);

@@ -1,8 +1,9 @@
 import { inspectContainer } from '../../core/docker/containers/containers';
 import { warnOf } from '../../core/model/failure';
+import { isPresent, isUp } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, dataNodes, isPresent, isUp, observedRole, viewsOf } from '../../core/model/topology';
+import { containerOf, dataNodes, observedRole, viewsOf } from '../../core/model/topology';
 import { rest } from '../../core/wait';
 import { isNeverElected } from '../failover/plan-failover';
 import { isServerTrouble, type Task } from '../nodes/node-handle';

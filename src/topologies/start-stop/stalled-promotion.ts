@@ -6,18 +6,11 @@
 
 import { errorMessage } from '../../core/model/failure';
 import { sentinelViews } from '../../core/model/health/node-health';
+import { isPresent } from '../../core/model/node-presence';
 import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import {
-  chosenIn,
-  dataNodes,
-  isAt,
-  isPresent,
-  promotedIn,
-  sentinelsMaster,
-  viewsOf,
-} from '../../core/model/topology';
+import { chosenIn, dataNodes, isAt, promotedIn, sentinelsMaster, viewsOf } from '../../core/model/topology';
 import { waitWhile } from '../../core/wait';
 import { isBeforeChoice, isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
 import { explained, isForeseen, type Remark, type Task } from '../nodes/node-handle';

@@ -1,10 +1,11 @@
 /** Who is, or could become, the master of a shard, according to a snapshot. */
 
+import { clusterOf, peersOf, selfPeer } from '../../core/model/cluster-facts';
 import { sentinelViews } from '../../core/model/health/node-health';
 import { HELD, type Hold } from '../../core/model/observed/hold';
 import { chosenByMost } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { clusterOf, nodeAt, peersOf, selfPeer } from '../../core/model/topology';
+import { nodeAt } from '../../core/model/topology';
 import { failingOver, shardFor } from '../failover/plan-failover';
 
 /** The master of a node's shard, if it responds and nobody is about to replace it. */

@@ -8,6 +8,7 @@
 import { isWaitingForDns } from '../../core/docker/networks/name-lookups';
 import { errorMessage, Failure } from '../../core/model/failure';
 import { isBeingDemoted } from '../../core/model/health/node-health';
+import { isUp } from '../../core/model/node-presence';
 import { LockLost, type OperationContext } from '../../core/model/operation-context';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
@@ -16,7 +17,6 @@ import {
   containerOf,
   dataNodes,
   findNodeByName,
-  isUp,
   nodeAt,
   observedRole,
   onlyMaster,

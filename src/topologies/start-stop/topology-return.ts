@@ -1,8 +1,9 @@
 import type { TakeDownRecord } from '../../core/model/copies/take-down-record';
+import { isAbsent, isPaused, isPresent, isUp } from '../../core/model/node-presence';
 import { type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { dataNodes, isAbsent, isPaused, isPresent, isUp, sentinelsMaster } from '../../core/model/topology';
+import { dataNodes, sentinelsMaster } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
 import type { NodeControl } from '../../core/monitor/roles';
 import { NoRoute } from '../../core/redis/dial';

@@ -1,12 +1,14 @@
 /** What a node needs before it wakes up if somebody else has paused it, so that nothing tells what its memory has. */
 
 import { inspectContainer, killContainer, unpauseContainer } from '../../core/docker/containers/containers';
+import { peersOf } from '../../core/model/cluster-facts';
 import { runningCopy } from '../../core/model/copies/examined-copy';
 import { hasReached } from '../../core/model/copies/proofs';
+import { isPaused } from '../../core/model/node-presence';
 import { NEVER, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, isAt, isPaused, observedRole, peersOf, serversBeside } from '../../core/model/topology';
+import { containerOf, isAt, observedRole, serversBeside } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { failWith, type Remark, type Server, type Task } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';

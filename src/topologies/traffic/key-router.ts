@@ -1,10 +1,11 @@
+import { ownSlots, selfPeer } from '../../core/model/cluster-facts';
 import { Failure } from '../../core/model/failure';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { includesSlot } from '../../core/model/slot-ranges';
 import { keySlot } from '../../core/model/slots/key-slot';
 import type { ClusterView, NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { ownSlots, rightfulMaster, selfPeer, votingMasters } from '../../core/model/topology';
+import { rightfulMaster, votingMasters } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { Connections, type NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';

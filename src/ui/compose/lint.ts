@@ -8,7 +8,7 @@ import type { ProjectLint } from '../../compose/lint/lint-project';
 import { type LintFix, withReasons } from '../../compose/lint/lint-result';
 import { isComposeName } from '../../compose/lint/project-of-file';
 import { writePatch } from '../../compose/projects/write-patch';
-import { listAllContainers } from '../../core/docker/containers/containers';
+import { listAllContainers } from '../../core/docker/containers/list-containers';
 import { errorMessage, Failure } from '../../core/model/failure';
 import type { PatchedFile } from '../../core/model/observed/next-start';
 import { type Text, text } from '../../core/model/text';

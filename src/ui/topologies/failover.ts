@@ -1,11 +1,12 @@
 import { nextStartAfter } from '../../compose/projects/next-start';
 import { possibleAdditions } from '../../core/model/capabilities';
+import { ownSlots } from '../../core/model/cluster-facts';
 import { Failure } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
 import { formatSlots } from '../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { observedRole, ownSlots, type Shard, topologyStructure } from '../../core/model/topology';
+import { observedRole, type Shard, topologyStructure } from '../../core/model/topology';
 import { failoverOutcome, proposeFailover, proposePromotion } from '../../topologies/failover/failover';
 import type { Candidate, FailoverPlan, Promotion } from '../../topologies/failover/failover-plan';
 import { candidates, planFailover, planForShard, shardFor } from '../../topologies/failover/plan-failover';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { listAllContainers } from '../../../src/core/docker/containers/containers';
+import { listAllContainers } from '../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../src/core/docker/engine';
 import { assertChecks } from '../../../src/core/model/checks';
 import type { Shape } from '../../../src/core/model/spec';

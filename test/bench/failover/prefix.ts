@@ -1,6 +1,6 @@
+import { ownSlots } from '../../../src/core/model/cluster-facts';
 import { keyInSlots } from '../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
-import { ownSlots } from '../../../src/core/model/topology';
 
 let runs = 0;
 

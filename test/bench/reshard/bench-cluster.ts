@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Migrations } from '../../../src/core/activity/running-migrations';
+import { ownSlots } from '../../../src/core/model/cluster-facts';
 import type { OperationContext } from '../../../src/core/model/operation-context';
 import { rangesOf } from '../../../src/core/model/slot-ranges';
 import type { MigrationResult, Move, MoveMethod } from '../../../src/core/model/slots/migration-progress';
 import type { NodeSnapshot, TopologySnapshot } from '../../../src/core/model/snapshot';
 import { defaultSpec } from '../../../src/core/model/spec';
-import { observedRole, ownSlots } from '../../../src/core/model/topology';
+import { observedRole } from '../../../src/core/model/topology';
 import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
 import { choosePorts } from '../../../src/topologies/create/choose-ports';
 import { createTopology } from '../../../src/topologies/create/create-topology';

@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from 'ioredis';
+import { ownSlots } from '../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../src/core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../../src/core/model/snapshot';
-import { observedRole, ownSlots } from '../../../src/core/model/topology';
+import { observedRole } from '../../../src/core/model/topology';
 import type { EngineMonitor } from '../../../src/core/monitor/engine-monitor';
 import { tags } from '../../fixtures/slot-data';
 import { requireContainerAddresses } from '../../lab/container-addresses';

@@ -10,8 +10,8 @@ import { type Engine, request } from '../engine';
 import { isAlreadyDone, isNotFound, isRefusal } from '../engine-errors';
 import { combinedOutput, Demultiplexer } from '../exec/demux';
 import { LABEL } from '../labels';
-import { listHelperContainers, removeContainer, requestContainer, startContainer } from './containers';
-import { requestContainerList } from './list-containers';
+import { removeContainer, requestContainer, startContainer } from './containers';
+import { listHelperContainers, requestContainerList } from './list-containers';
 
 /**
  * Runs a short program from an image in a temporary container, by default without network access.

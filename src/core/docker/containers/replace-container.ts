@@ -14,13 +14,12 @@ import {
   assertOutlivesStop,
   endpointSettings,
   inspectContainer,
-  listAllContainers,
-  listTopologyContainers,
   removeContainer,
   renameContainer,
   requestContainer,
   stopContainer,
 } from './containers';
+import { listAllContainers, listTopologyContainers } from './list-containers';
 import { startServer } from './start-server';
 
 /** A container that took the place of another. The old one is kept, stopped, until `commit` or `rollback`. */

@@ -10,13 +10,8 @@ import { holderName } from '../../model/spec';
 import { text } from '../../model/text';
 import { userAction } from '../../model/user-actions';
 import { type ContainerRow, holderIn, isRowUp } from '../containers/container-row';
-import {
-  createContainer,
-  inspectContainer,
-  listTopologyContainers,
-  startContainer,
-  stopContainer,
-} from '../containers/containers';
+import { createContainer, inspectContainer, startContainer, stopContainer } from '../containers/containers';
+import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { LABEL, type TopologyLabels, writeTopologyLabels } from '../labels';

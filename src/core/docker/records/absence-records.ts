@@ -5,7 +5,7 @@
 
 import * as z from 'zod/mini';
 import type { TopologySnapshot } from '../../model/snapshot';
-import { listAllContainers } from '../containers/containers';
+import { listAllContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { removeVolume } from '../volumes/volumes';
 import { readRecordVolumes, writeRecordVolume } from './record-volumes';

@@ -4,7 +4,7 @@
  */
 
 import { parseJson } from '../../model/util/json';
-import { listTopologyContainers } from '../containers/containers';
+import { listTopologyContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { hasImage, inspectImage } from '../images/images';
 import { LABEL } from '../labels';

@@ -3,7 +3,7 @@
 import type { StopRecord } from '../../model/copies/stop-record';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { isStopRecord } from '../../stored/stop-record';
-import { listAllContainers } from '../containers/containers';
+import { listAllContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { LABEL } from '../labels';
 import { removeVolume } from '../volumes/volumes';

@@ -3,10 +3,10 @@
  * an empty volume keeps its containers, for a later `start` by its id or name.
  */
 
+import { isUp } from '../../model/node-presence';
 import type { TopologySnapshot } from '../../model/snapshot';
-import { isUp } from '../../model/topology';
 import { isRecord } from '../../model/util/json';
-import { listAllContainers } from '../containers/containers';
+import { listAllContainers } from '../containers/list-containers';
 import type { Engine } from '../engine';
 import { LABEL } from '../labels';
 import { createVolume, removeVolume } from '../volumes/volumes';

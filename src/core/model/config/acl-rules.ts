@@ -1,4 +1,4 @@
-const HELLO_CHANNEL = '__sentinel__:hello';
+export const HELLO_CHANNEL = '__sentinel__:hello';
 
 /**
  * Whether a user of Redis 6 may run a command. That version has no ACL DRYRUN to ask.

@@ -1,5 +1,6 @@
 import { type PeerReport, peerReportOn } from '../answers/peer-reports';
 import { clientRefusal } from '../answers/refusals';
+import { clusterOf, ownSlots } from '../cluster-facts';
 import { describeProgress } from '../exercise-steps';
 import { formatBytes, formatCount } from '../format';
 import type { Finding } from '../rules/rule';
@@ -8,7 +9,7 @@ import { countSlots, formatSlots, type SlotRange } from '../slot-ranges';
 import type { Answer, ContainerState, Level, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { dataNodeCount, nodeCount, type Shape } from '../spec';
 import { type Text, text } from '../text';
-import { clusterOf, lagBytes, masterOf, observedRole, ownSlots, replicationOf } from '../topology';
+import { lagBytes, masterOf, observedRole, replicationOf } from '../topology';
 import { containerHealth, nodeHealth, whyNotAsked, withoutClock } from './node-health';
 import { shownOutage } from './shown-state';
 import { splitOf } from './sides';

@@ -1,7 +1,9 @@
+import { ownSlots } from '../cluster-facts';
+import { isUp } from '../node-presence';
 import { rangesOf, SLOT_COUNT, type SlotRange, uniteSlots } from '../slot-ranges';
 import { openSlots } from '../slots/slot-owners';
 import type { Effects, NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { isUp, membersOf, observedRole, ownSlots, topologyStructure } from '../topology';
+import { membersOf, observedRole, topologyStructure } from '../topology';
 
 // What each kind of operation does to a topology on purpose. explained.ts says which symptoms follow from that.
 

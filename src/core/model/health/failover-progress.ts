@@ -1,8 +1,9 @@
 import { hasLostEveryone, isFailing, isDown as isOutOfReach, isUnchecked } from '../answers/peer-reports';
+import { clusterOf, peersById } from '../cluster-facts';
 import { isMajority } from '../sizes';
 import type { ClusterPeer, ClusterView, SentinelView, TopologySnapshot } from '../snapshot';
 import { type Text, text } from '../text';
-import { clusterOf, mastersOf, nameAt, nodeAt, observedRole, peersById, viewsOf } from '../topology';
+import { mastersOf, nameAt, nodeAt, observedRole, viewsOf } from '../topology';
 import { oncePer } from '../util/collections';
 import { sentinelViews } from './node-health';
 

@@ -1,5 +1,6 @@
 import { peerReportOn } from '../answers/peer-reports';
 import { clientRefusal, writeRefusal } from '../answers/refusals';
+import { knows } from '../cluster-facts';
 import { hidesFindings, isBeingWired } from '../exercise-steps';
 import { formatBytes, formatDuration } from '../format';
 import { shortNameList } from '../node-names';
@@ -17,7 +18,7 @@ import type {
 } from '../snapshot';
 import { masterNameOf } from '../spec';
 import { type Text, type TextArg, text } from '../text';
-import { isAt, knows, masterOf, nameAt, observedRole, sentinelsMaster, viewsOf } from '../topology';
+import { isAt, masterOf, nameAt, observedRole, sentinelsMaster, viewsOf } from '../topology';
 import { groupBy, mostCommon } from '../util/collections';
 import { deepEqual } from '../util/deep-equal';
 import { isInLoop } from './replica-chains';

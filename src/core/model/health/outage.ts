@@ -1,5 +1,6 @@
 import { isUnchecked } from '../answers/peer-reports';
 import { clientRefusal, turnsUsAway } from '../answers/refusals';
+import { clusterOf, isMasterElsewhere, reportsClusterDown, selfPeer } from '../cluster-facts';
 import { isBeingWired } from '../exercise-steps';
 import { formatDuration } from '../format';
 import { shortStatus } from '../observed/pod-facts';
@@ -11,17 +12,13 @@ import { isReadOnly } from '../sources';
 import { nameList, type Text, text } from '../text';
 import {
   chosenIn,
-  clusterOf,
   dataNodes,
   isAt,
-  isMasterElsewhere,
   leaderOf,
   masterOf,
   observedRole,
   promotedIn,
-  reportsClusterDown,
   type Shard,
-  selfPeer,
   sentinelNodes,
   topologyStructure,
   viewsOf,

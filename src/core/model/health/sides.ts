@@ -1,21 +1,11 @@
 import { isFailing, type PeerReport, peerReportsIn, serversIn } from '../answers/peer-reports';
 import { isStopped } from '../capabilities';
+import { epochOf, ownSlots, peersOf, reportsClusterDown } from '../cluster-facts';
 import { shortNameList } from '../node-names';
 import { slotsInBoth } from '../slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { nameList, type Text, text } from '../text';
-import {
-  epochOf,
-  masterOf,
-  mastersOf,
-  nodeAt,
-  observedRole,
-  ownSlots,
-  peersOf,
-  reportsClusterDown,
-  rightfulMaster,
-  viewsOf,
-} from '../topology';
+import { masterOf, mastersOf, nodeAt, observedRole, rightfulMaster, viewsOf } from '../topology';
 import { oncePer } from '../util/collections';
 
 /** The nodes of a partition that reach each other, and what they report. */

@@ -1,4 +1,5 @@
 import { turnsUsAway, writeRefusal } from '../answers/refusals';
+import { isMasterElsewhere, ownSlots, reportsClusterDown, slotsElsewhere } from '../cluster-facts';
 import { describeProgress, isBeingWired } from '../exercise-steps';
 import { shortNameList } from '../node-names';
 import { isOutOfSight } from '../rules/address-place';
@@ -12,15 +13,11 @@ import { joinTexts, nameList, type Text, text } from '../text';
 import {
   dataNodes,
   isAloneByChoice,
-  isMasterElsewhere,
   masterOf,
   mastersOf,
   observedRole,
-  ownSlots,
-  reportsClusterDown,
   rootMaster,
   sentinelNodes,
-  slotsElsewhere,
   topologyStructure,
 } from '../topology';
 import { describeMissing } from './describe-missing';

@@ -2,8 +2,9 @@ import type { Backup } from '../backup';
 import type { Position } from '../copies/copy';
 import { forkOf } from '../copies/running-copy';
 import type { WriteCount } from '../format';
+import { isUp } from '../node-presence';
 import type { DataAnswer, NodeSnapshot, TopologySnapshot, WriteCounters } from '../snapshot';
-import { dataNodes, isUp, sentinelsMaster } from '../topology';
+import { dataNodes, sentinelsMaster } from '../topology';
 import type { DataLoss } from './data-loss';
 import { WriteHistory, writesBetween } from './write-history';
 

@@ -37,13 +37,19 @@ function given(info: Info, field: string): number | undefined {
 /** For counters and limits, which servers leave out if they do not apply. */
 const number = (info: Info, field: string) => given(info, field) ?? 0;
 
+/** The sum of a field of the lines in INFO keyspace. */
+export function inAllDatabases(info: Info, field: RegExp): number {
+  let sum = 0;
+  for (const [name, line] of info) if (/^db\d+$/.test(name)) sum += Number(field.exec(line)?.[1] ?? 0);
+  return sum;
+}
+
+export const keysIn = (info: Info): number => inAllDatabases(info, /\bkeys=(\d+)/);
+
 export function serverFacts(info: Info): ServerFacts {
   const valkey = info.get('valkey_version');
   const provider = /^Amazon (ElastiCache|MemoryDB)/.exec(info.get('os') ?? '')?.[0];
-  let keys = 0;
-  for (const [field, value] of info) {
-    if (field.startsWith('db')) keys += Number(/keys=(\d+)/.exec(value)?.[1] ?? 0);
-  }
+  const keys = keysIn(info);
   return {
     product: valkey ? 'valkey' : 'redis',
     version: valkey ?? info.get('redis_version') ?? '?',

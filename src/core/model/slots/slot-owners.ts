@@ -1,3 +1,4 @@
+import { clusterOf, ownSlots, peersOf, slotsElsewhere } from '../cluster-facts';
 import type { FoundKeys } from '../observed/evidence';
 import {
   countSlots,
@@ -9,7 +10,7 @@ import {
   uniteSlots,
 } from '../slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-import { clusterOf, mastersOf, observedRole, ownSlots, peersOf, slotsElsewhere } from '../topology';
+import { mastersOf, observedRole } from '../topology';
 import { deepEqual } from '../util/deep-equal';
 
 interface SlotOwners {

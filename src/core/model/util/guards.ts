@@ -7,6 +7,7 @@ export type Guard = (value: unknown) => boolean;
 export const isString = (value: unknown): value is string => typeof value === 'string';
 export const isBoolean = (value: unknown): value is boolean => typeof value === 'boolean';
 export const isNumber = (value: unknown): value is number => Number.isFinite(value);
+export const isCount: Guard = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
 
 export function optional(is: Guard): Guard {
   return (value) => value === undefined || is(value);

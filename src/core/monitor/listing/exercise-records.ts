@@ -12,7 +12,13 @@ import type { ExerciseRecord, Store } from '../store';
 
 type Owner = Pick<TopologySnapshot, 'id' | 'name'>;
 
-const write = (engine: Engine, { id, name }: Owner, suffix: string, labels: VolumeRow['labels']) =>
+/** Creates an empty volume with these labels, which is removed with the topology. */
+export const writeBeside = (
+  engine: Engine,
+  { id, name }: Owner,
+  suffix: string,
+  labels: VolumeRow['labels'],
+) =>
   createVolume(engine, {
     name: `${name}-${id.slice(0, 8)}-${suffix}`,
     labels: { ...writeTopologyLabels({ topology: id, name }), ...labels },
@@ -27,7 +33,7 @@ export function writeExercise(engine: Engine, owner: Owner, record: ExerciseReco
   const value = record === 'ended' ? record : `${record.shape}-${record.done}`;
   const nodes = record === 'ended' ? {} : (record.copiedKeys ?? {});
   const copies = Object.keys(nodes).length > 0 ? { at: Date.now(), nodes } : undefined;
-  return write(engine, owner, copies ? `${value}-${copies.at}` : value, {
+  return writeBeside(engine, owner, copies ? `${value}-${copies.at}` : value, {
     [LABEL.exercise]: value,
     ...(copies && { [LABEL.copiedKeys]: JSON.stringify(copies) }),
   });
@@ -35,7 +41,7 @@ export function writeExercise(engine: Engine, owner: Owner, record: ExerciseReco
 
 /** Of two notes with one key, the engine keeps the first. @throws Failure */
 export async function writeExerciseNote(engine: Engine, owner: Owner, note: ExerciseNote): Promise<void> {
-  await write(engine, owner, keyOfNote(note), { [LABEL.exerciseNote]: packNote(note) });
+  await writeBeside(engine, owner, keyOfNote(note), { [LABEL.exerciseNote]: packNote(note) });
 }
 
 /** @throws Failure if it does not fit into a label */

@@ -1,5 +1,5 @@
 import type { ContainerRow } from '../../docker/containers/container-row';
-import { listAllContainers, listTopologyContainers } from '../../docker/containers/containers';
+import { listAllContainers, listTopologyContainers } from '../../docker/containers/list-containers';
 import type { Engine } from '../../docker/engine';
 import type { EngineEvent } from '../../docker/events';
 import { LABEL } from '../../docker/labels';

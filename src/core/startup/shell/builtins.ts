@@ -1,7 +1,7 @@
 /** The commands that a shell carries out itself. */
 import { charsOf, lengthOf } from '../content';
-import { hasUnknown, isKnown, isOneValue, unknownText, unknownValue } from '../traced';
 import { unlistedSyntax, wouldFail } from '../unknown';
+import { hasUnknown, isKnown, isOneValue, unknownText, unknownValue } from '../unknown-text';
 import { test } from './conditions';
 import { sourceScript } from './launch';
 import { withOptions } from './options';

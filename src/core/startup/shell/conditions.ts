@@ -1,6 +1,7 @@
 /** `test` and patterns. They change nothing, so that any form that is not listed merely has an unknown result. */
-import { hasUnknown, isKnown, type Traced, textOf, type Word, wordOf } from '../traced';
+import { type Traced, textOf, type Word, wordOf } from '../traced';
 import { unlistedSyntax } from '../unknown';
+import { hasUnknown, isKnown } from '../unknown-text';
 import type { Expander, Piece } from './expand';
 import type { Call, Handler } from './run';
 import { type Known, type Outcome, outcomeOf } from './state';

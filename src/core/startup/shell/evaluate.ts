@@ -2,8 +2,9 @@
 
 import { text } from '../../model/text';
 import { type Content, contentOf } from '../content';
-import { isKnown, isOneValue, spanOf, type Traced, unknownText, unknownValue } from '../traced';
+import { spanOf, type Traced } from '../traced';
 import { Unknown, unlistedSyntax } from '../unknown';
+import { isKnown, isOneValue, unknownText, unknownValue } from '../unknown-text';
 import { matches } from './conditions';
 import { Expander } from './expand';
 import { type Context, type Evaluate, type Exit, inChild, inProcess, type Run } from './run';

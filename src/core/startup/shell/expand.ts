@@ -1,22 +1,8 @@
 /** Turns words as they are written into the arguments that a program gets (POSIX, "Word Expansions"). */
 import { charsOf, lengthOf } from '../content';
-import {
-  type Char,
-  hasUnknown,
-  isKnown,
-  isOneValue,
-  isOpenEnded,
-  spanOf,
-  substituted,
-  type Traced,
-  textOf,
-  unknownText,
-  unknownValue,
-  untraced,
-  type Word,
-  wordOf,
-} from '../traced';
+import { type Char, spanOf, substituted, type Traced, textOf, untraced, type Word, wordOf } from '../traced';
 import { unlistedSyntax, wouldFail } from '../unknown';
+import { hasUnknown, isKnown, isOneValue, isOpenEnded, unknownText, unknownValue } from '../unknown-text';
 import { type Context, inProcess, type Run } from './run';
 import type { Known, State } from './state';
 import type { Parameter, Part, ShellWord } from './syntax';

@@ -10,8 +10,9 @@ import {
   OFFICIAL_ENTRY_POINT,
   STACK_COMMAND,
 } from '../images';
-import { isKnown, plainWord, spanOf, type Traced, textOf, unknownText, type Word } from '../traced';
+import { plainWord, spanOf, type Traced, textOf, type Word } from '../traced';
 import { LIMITS, tooComplex, Unknown, unlistedCommand, unlistedSyntax } from '../unknown';
+import { isKnown, unknownText } from '../unknown-text';
 import { withOptions } from './options';
 import { parseScript } from './parse';
 import { answer, PROGRAMS } from './programs';

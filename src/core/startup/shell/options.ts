@@ -1,5 +1,6 @@
 /** Reads the options of shells and programs. One that is not listed makes the command unknown. */
-import { isKnown, type Word } from '../traced';
+import type { Word } from '../traced';
+import { isKnown } from '../unknown-text';
 import type { State } from './state';
 import type { Dialect } from './syntax';
 

@@ -2,19 +2,16 @@
 import { type Content, contentOf, Line } from '../content';
 import {
   type Char,
-  hasUnknown,
-  isKnown,
-  isOpenEnded,
   standingFor,
   substituted,
   type Traced,
   textOf,
-  unknownText,
   untraced,
   type Word,
   withoutEmptyMarks,
 } from '../traced';
 import { unlistedSyntax, wouldFail } from '../unknown';
+import { hasUnknown, isKnown, isOpenEnded, unknownText } from '../unknown-text';
 import { type Call, type Handler, printing } from './run';
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', '\\': '\\' };

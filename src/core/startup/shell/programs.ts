@@ -1,8 +1,9 @@
 /** The programs whose effects are known, each with the options that are. */
 import { baseName, containerPath, type FileState } from '../container';
 import { type Content, charsOf, contentOf, joined, lengthOf } from '../content';
-import { isKnown, isOneValue, type Traced, unknownText, unknownValue, untraced, type Word } from '../traced';
+import { type Traced, untraced, type Word } from '../traced';
 import { unlistedSyntax, wouldFail } from '../unknown';
+import { isKnown, isOneValue, unknownText, unknownValue } from '../unknown-text';
 import { type Options, optionsOf } from './options';
 import { envsubst } from './printing';
 import { type Call, type Handler, printing } from './run';

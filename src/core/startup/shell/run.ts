@@ -3,8 +3,9 @@
 import { text } from '../../model/text';
 import { type Container, containerPath, type Environment, type FileState } from '../container';
 import { type Content, contentOf, joined } from '../content';
-import { isKnown, type Span, type Traced, textOf, unknownText, unknownValue, type Word } from '../traced';
+import { type Span, type Traced, textOf, type Word } from '../traced';
 import { type Budget, Unknown, unlistedSyntax, wouldFail } from '../unknown';
+import { isKnown, unknownText, unknownValue } from '../unknown-text';
 import { type Known, Merger, type Outcome, outcomeOf, type State, type Variable } from './state';
 import type { Command, Dialect } from './syntax';
 

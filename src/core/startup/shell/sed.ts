@@ -1,15 +1,8 @@
 /** sed, as far as it replaces plain text or deletes lines. GNU's and BusyBox's agree on that. */
 import { type Content, contentOf, joined, Line } from '../content';
-import {
-  isOneValue,
-  isOpenEnded,
-  substituted,
-  type Traced,
-  textOf,
-  unknownText,
-  withoutEmptyMarks,
-} from '../traced';
+import { substituted, type Traced, textOf, withoutEmptyMarks } from '../traced';
 import { type Budget, unlistedSyntax } from '../unknown';
+import { isOneValue, isOpenEnded, unknownText } from '../unknown-text';
 import { optionsOf } from './options';
 import type { Handler } from './run';
 

@@ -1,8 +1,9 @@
 /** A command with its assignments and redirections: a function, a builtin or a program. */
 
 import { contentOf } from '../content';
-import { spanOf, type Traced, unknownText, type Word, wordOf } from '../traced';
+import { spanOf, type Traced, type Word, wordOf } from '../traced';
 import { LIMITS, tooComplex, unlistedCommand, unlistedSyntax, wouldFail } from '../unknown';
+import { unknownText } from '../unknown-text';
 import { BUILTINS } from './builtins';
 import { doubleBrackets } from './conditions';
 import { Expander, splitFields } from './expand';

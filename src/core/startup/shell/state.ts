@@ -4,17 +4,9 @@
  */
 import type { Environment, FileState } from '../container';
 import type { Content } from '../content';
-import {
-  hasUnknown,
-  isOneValue,
-  type Traced,
-  textOf,
-  unknownText,
-  unknownValue,
-  type Word,
-  wordOf,
-} from '../traced';
+import { type Traced, textOf, type Word, wordOf } from '../traced';
 import { type Budget, unlistedSyntax } from '../unknown';
+import { hasUnknown, isOneValue, unknownText, unknownValue } from '../unknown-text';
 import type { Command } from './syntax';
 
 export interface Variable {

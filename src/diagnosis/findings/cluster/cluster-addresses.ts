@@ -1,4 +1,5 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
+import { ownSlots, peersById, selfPeer } from '../../../core/model/cluster-facts';
 import type { MisannouncedEvidence } from '../../../core/model/observed/evidence';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart, hasFixedAddress } from '../../../core/model/rules/networks';
@@ -7,7 +8,7 @@ import { DISCONNECTED, NOT_JOINED } from '../../../core/model/rules/symptoms';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { homeOf, isListed } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { hostOf, isReached, ownSlots, peersById, selfPeer } from '../../../core/model/topology';
+import { hostOf, isReached } from '../../../core/model/topology';
 import { announcementMismatch } from '../../links/route';
 import { announcesPublishedPort } from '../../repair/plans/announcements';
 import { clusteredIn, wrongAnnouncement } from '../../repair/plans/cluster';

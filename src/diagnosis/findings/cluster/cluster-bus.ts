@@ -1,10 +1,11 @@
+import { clusterOf, peersById } from '../../../core/model/cluster-facts';
 import { namesOf } from '../../../core/model/node-names';
 import { areApart, commonNetwork, networksOf } from '../../../core/model/rules/networks';
 import { observation, oncePerSnapshot } from '../../../core/model/rules/rule';
 import { DISCONNECTED, NOT_JOINED } from '../../../core/model/rules/symptoms';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { clusterOf, isAt, isReached, peersById } from '../../../core/model/topology';
+import { isAt, isReached } from '../../../core/model/topology';
 import {
   alsoUnreached,
   type DownLink,

@@ -1,4 +1,5 @@
 import { turnsUsAway } from '../../../core/model/answers/refusals';
+import { isMasterElsewhere } from '../../../core/model/cluster-facts';
 import { namesOf } from '../../../core/model/node-names';
 import { mayBeOutOfSight } from '../../../core/model/rules/address-place';
 import { downOrMoved, evidenceLine, idsOf, wakeNodes } from '../../../core/model/rules/rule';
@@ -7,7 +8,7 @@ import { formatSlots } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { isListed } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { isAt, isMasterElsewhere, nodeAt } from '../../../core/model/topology';
+import { isAt, nodeAt } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { distinctBy, groupBy } from '../../../core/model/util/collections';
 import { setting, settingLine } from '../../links/ends';

@@ -1,9 +1,9 @@
 import { peerReportOn } from '../../../core/model/answers/peer-reports';
+import { peersById } from '../../../core/model/cluster-facts';
 import { configSignature } from '../../../core/model/parse/cluster-nodes';
 import { type EvidenceLine, evidenceLine, oncePerSnapshot } from '../../../core/model/rules/rule';
 import { eachSlot, rangesOf, SLOT_COUNT, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { peersById } from '../../../core/model/topology';
 import { distinctBy, groupBy, oncePer } from '../../../core/model/util/collections';
 
 /** A responding cluster node and its view. */

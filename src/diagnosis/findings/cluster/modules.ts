@@ -1,9 +1,9 @@
 import { HOST_NAME } from '../../../core/model/addresses/addresses';
+import { ownSlots, selfPeer } from '../../../core/model/cluster-facts';
 import { someNames } from '../../../core/model/node-names';
 import { idsOf, observation } from '../../../core/model/rules/rule';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { ownSlots, selfPeer } from '../../../core/model/topology';
 import { SEARCH_ADVICE, SEARCH_HANGS } from '../../../topologies/create/announced-search';
 import { defineRule, onNodesThat } from '../define-rule';
 

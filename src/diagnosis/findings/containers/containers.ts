@@ -1,5 +1,6 @@
 import { formatBytes } from '../../../core/model/format';
 import { namesOf, someNames } from '../../../core/model/node-names';
+import { isPaused } from '../../../core/model/node-presence';
 import { isBelow, type ModulesEvidence } from '../../../core/model/observed/evidence';
 import { HOST, networksOf } from '../../../core/model/rules/networks';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
@@ -8,7 +9,7 @@ import { exitsOf, symptomsOfAbsence } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { processOf, runnerOf } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { containerOf, isPaused } from '../../../core/model/topology';
+import { containerOf } from '../../../core/model/topology';
 import { SOON_MS } from '../../../topologies/create/tls';
 import { defineRule, type Found, foundOnce, onEachNode, onNodesThat, quoteSome } from '../define-rule';
 

@@ -1,3 +1,4 @@
+import { ownSlots } from '../../../core/model/cluster-facts';
 import { sentinelViews } from '../../../core/model/health/node-health';
 import { machinesOf } from '../../../core/model/machines';
 import { someNames } from '../../../core/model/node-names';
@@ -6,7 +7,7 @@ import { majorityOf } from '../../../core/model/sizes';
 import { formatSlots, type SlotRange, uniteSlots } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { ownSlots, topologyStructure, votingMasters } from '../../../core/model/topology';
+import { topologyStructure, votingMasters } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { unseenMachinesOf, vitalMachines } from '../../../topologies/create/placement';
 import { MAJORITY_ELECTS } from '../cluster/cluster-membership';

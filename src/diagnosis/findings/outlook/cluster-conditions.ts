@@ -1,10 +1,11 @@
 import { isReached } from '../../../core/model/answers/peer-reports';
+import { isMasterElsewhere, ownSlots } from '../../../core/model/cluster-facts';
 import { isMerelyUnasked } from '../../../core/model/health/node-health';
 import { someNames } from '../../../core/model/node-names';
 import { isMajority } from '../../../core/model/sizes';
 import type { ClusterPeer, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { isMasterElsewhere, nodeAt, ownSlots } from '../../../core/model/topology';
+import { nodeAt } from '../../../core/model/topology';
 import { membersIn } from '../cluster/cluster-views';
 import { replicasIn, shardsIn } from '../roles';
 import {

@@ -1,10 +1,11 @@
+import { ownSlots, selfPeer } from '../../../core/model/cluster-facts';
 import { someNames } from '../../../core/model/node-names';
 import { isWritten } from '../../../core/model/rules/owners-choice';
 import { evidenceLine, idsOf } from '../../../core/model/rules/rule';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { sourceCan } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { dataNodes, hasChosenNodes, ownSlots, selfPeer } from '../../../core/model/topology';
+import { dataNodes, hasChosenNodes } from '../../../core/model/topology';
 import { MIN_NODE_TIMEOUT_MS } from '../../../core/model/validate-spec';
 import { LINK_INPUTS } from '../../links/ends';
 import { loginMismatch, USE_ONE_PASSWORD } from '../../links/handshake';

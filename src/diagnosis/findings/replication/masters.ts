@@ -1,5 +1,6 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
 import { turnsUsAway } from '../../../core/model/answers/refusals';
+import { isMasterElsewhere } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
 import { isBeingChecked, isBeingDemoted, isSilent } from '../../../core/model/health/node-health';
 import { namesOf, someNames } from '../../../core/model/node-names';
@@ -8,14 +9,7 @@ import { evidenceLine, idsOf, linkFields, observation, wakeNodes } from '../../.
 import { symptomsOfLostReplica } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import {
-  dataNodes,
-  isMasterElsewhere,
-  keysOf,
-  masterOf,
-  observedRole,
-  rightfulMaster,
-} from '../../../core/model/topology';
+import { dataNodes, keysOf, masterOf, observedRole, rightfulMaster } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import { replicaOfCommand } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';

@@ -1,5 +1,6 @@
 import { type KnownMessage, meaningOf, SYNC_MESSAGES } from '../../../core/logs/known-messages';
 import { latestEntries, unresolvedNames } from '../../../core/logs/log-causes';
+import { isMasterElsewhere } from '../../../core/model/cluster-facts';
 import { fullSyncOf } from '../../../core/model/health/replica-progress';
 import { isOutOfSight } from '../../../core/model/rules/address-place';
 import { areApart, commonNetwork } from '../../../core/model/rules/networks';
@@ -20,15 +21,7 @@ import {
 } from '../../../core/model/rules/symptoms';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import {
-  dataNodes,
-  isMasterElsewhere,
-  keysOf,
-  masterOf,
-  mastersOf,
-  nodeAt,
-  observedRole,
-} from '../../../core/model/topology';
+import { dataNodes, keysOf, masterOf, mastersOf, nodeAt, observedRole } from '../../../core/model/topology';
 import { only } from '../../../core/model/util/collections';
 import { mayBeOver, missingName, whyUnresolved } from '../../kubernetes/pod-names';
 import { checkLink, isRunning } from '../../links/check-link';

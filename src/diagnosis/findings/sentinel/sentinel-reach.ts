@@ -1,6 +1,7 @@
 import { UNRESOLVED_NAME } from '../../../core/logs/known-messages';
 import { unresolvedNames } from '../../../core/logs/log-causes';
 import { isDown } from '../../../core/model/answers/peer-reports';
+import { isMasterElsewhere } from '../../../core/model/cluster-facts';
 import { someNames } from '../../../core/model/node-names';
 import { placeOf } from '../../../core/model/rules/address-place';
 import { areApart } from '../../../core/model/rules/networks';
@@ -21,14 +22,7 @@ import type {
   TopologySnapshot,
 } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import {
-  isAt,
-  isMasterElsewhere,
-  masterOf,
-  nodeAt,
-  observedRole,
-  viewsOf,
-} from '../../../core/model/topology';
+import { isAt, masterOf, nodeAt, observedRole, viewsOf } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 import { mayBeOver, whyUnresolved } from '../../kubernetes/pod-names';
 import {

@@ -1,13 +1,15 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
+import { peersById } from '../../../core/model/cluster-facts';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { peersById, usesTls } from '../../../core/model/topology';
+import { usesTls } from '../../../core/model/topology';
 import { REWRITE, type RedisCommand } from '../../../topologies/failover/failover-plan';
 import { BUS_OFFSET, setting } from '../../links/ends';
 import { type Clustered, clusteredIn, wrongAnnouncement } from './cluster';
 import { contestedKeys, meet } from './meet';
 import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
-import { type CommandStep, type Condition, NO_FILE, waitAtEnd } from './repair-step';
+import { type CommandStep, NO_FILE } from './repair-step';
+import { type Condition, waitAtEnd } from './step-condition';
 
 /** Nodes announce a change in their next ping, which takes at most a node timeout. ms */
 const ANNOUNCED_MS = 30_000;

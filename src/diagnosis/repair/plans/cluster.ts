@@ -1,5 +1,6 @@
 import { isLoopback } from '../../../core/model/addresses/addresses';
 import { turnsUsAway } from '../../../core/model/answers/refusals';
+import { isMasterElsewhere } from '../../../core/model/cluster-facts';
 import { hasAllKeysOf } from '../../../core/model/copies/compare-replies';
 import { namesOf } from '../../../core/model/node-names';
 import type { NodeRef } from '../../../core/model/node-ref';
@@ -10,10 +11,10 @@ import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../../../core/
 import { text } from '../../../core/model/text';
 import {
   hostOf,
-  isMasterElsewhere,
   keysOf,
   masterOf,
   observedRole,
+  replicationOf,
   topologyStructure,
 } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
@@ -22,7 +23,8 @@ import { failingOver, promotions } from '../../../topologies/failover/plan-failo
 import { type ClusterMember, clusterNodes } from '../../findings/cluster/cluster-views';
 import { send, wakeSteps } from './by-hand';
 import { noRepair, onceEach, type Planned, plan, type RepairOf } from './repair-plan';
-import { type Condition, promoteStep, type RepairStep, SYNCED_MS, waitAtEnd } from './repair-step';
+import { promoteStep, type RepairStep } from './repair-step';
+import { type Condition, SYNCED_MS, waitAtEnd } from './step-condition';
 
 /** A responding cluster node, with what it reports about itself and the others. */
 export interface Clustered extends ClusterMember {
@@ -201,8 +203,8 @@ function rejoining(copy: Clustered, keeper: Clustered, id: string): RepairStep[]
         what: text('{0} has caught up with {1}', name, keeper.node.name),
         withinMs: SYNCED_MS,
         lacks: (snapshot) => {
-          const answer = now(snapshot)?.node.answer;
-          const facts = answer?.kind === 'data' ? answer.replication : undefined;
+          const found = now(snapshot);
+          const facts = found && replicationOf(found.node);
           if (facts?.role === 'replica' && facts.link === 'up') return undefined;
           return `${name}: ${facts?.role === 'replica' ? `link ${facts.link}` : 'not a replica'}`;
         },

@@ -1,19 +1,12 @@
 import { HOST_NAME } from '../../../core/model/addresses/addresses';
+import { clusterOf, selfPeer } from '../../../core/model/cluster-facts';
 import { namesOf } from '../../../core/model/node-names';
+import { isPaused } from '../../../core/model/node-presence';
 import { hasFixedAddress, networksOf } from '../../../core/model/rules/networks';
 import { withRecreation } from '../../../core/model/rules/restart-advice';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import {
-  clusterOf,
-  containerOf,
-  isPaused,
-  nodeAt,
-  observedRole,
-  othersKnownTo,
-  rootMaster,
-  selfPeer,
-} from '../../../core/model/topology';
+import { containerOf, nodeAt, observedRole, othersKnownTo, rootMaster } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { SOON_MS } from '../../../topologies/create/tls';
 import { nodeRef, pauseCommands, type RedisCommand } from '../../../topologies/failover/failover-plan';
@@ -23,15 +16,8 @@ import { unlessAllRespond, wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn, onEveryNode } from './cluster';
 import { planMeetAgain } from './meet';
 import { type NoRepair, noRepair, type Planned, plan, type RepairOf } from './repair-plan';
-import {
-  type Condition,
-  type ContainerChange,
-  configStep,
-  type RenewCertificatesStep,
-  type RepairStep,
-  responds,
-  waitAtEnd,
-} from './repair-step';
+import { type ContainerChange, configStep, type RenewCertificatesStep, type RepairStep } from './repair-step';
+import { type Condition, responds, waitAtEnd } from './step-condition';
 
 /** Commands to send before a server is stopped, so that its file contains every acknowledged write. */
 function beforeStop(node: NodeSnapshot): RedisCommand[] {

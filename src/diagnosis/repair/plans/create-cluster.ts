@@ -19,10 +19,11 @@ import { unlessAllRespond } from './by-hand';
 import { type Clustered, clusteredIn, onEveryNode } from './cluster';
 import { claimSameSlot, meetSteps } from './meet';
 import { type ManualStep, type NoRepair, noRepair, type Planned, plan, unknownAddress } from './repair-plan';
-import type { Condition, RepairStep } from './repair-step';
+import type { RepairStep } from './repair-step';
 import { masterPasswordSteps, replicate } from './replication';
 import { addSlots } from './settle-slots';
 import { shareOut } from './slots';
+import type { Condition } from './step-condition';
 
 /** With fewer masters, no majority is left to replace one that fails. */
 const MIN_MASTERS = 3;

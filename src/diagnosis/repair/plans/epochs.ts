@@ -4,7 +4,8 @@ import { text } from '../../../core/model/text';
 import { type Clustered, clusteredIn, clusterMasters } from './cluster';
 import { claimSameSlot } from './meet';
 import { noRepair, type Planned, plan } from './repair-plan';
-import type { Condition, RepairStep } from './repair-step';
+import type { RepairStep } from './repair-step';
+import type { Condition } from './step-condition';
 
 const SEEN_MS = 20_000;
 

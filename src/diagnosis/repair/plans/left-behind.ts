@@ -9,7 +9,8 @@ import { nodeRef } from '../../../topologies/failover/failover-plan';
 import { mayBeAllThatIsLeft } from '../../../topologies/scaling/plan-removal';
 import { isInEffect } from '../../../topologies/start-stop/succession';
 import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
-import { type RepairStep, responds, shownCommand } from './repair-step';
+import { type RepairStep, shownCommand } from './repair-step';
+import { responds } from './step-condition';
 
 /** Whether a node's previous container can take the place of its new one without a loss. */
 export const canPutBack = (node: NodeSnapshot): boolean =>

@@ -1,15 +1,17 @@
 import { isAddress } from '../../../core/model/addresses/addresses';
+import { peersById } from '../../../core/model/cluster-facts';
 import type { Overwrite } from '../../../core/model/copies/compare-replies';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { isReadOnly } from '../../../core/model/sources';
 import { text } from '../../../core/model/text';
-import { keysOf, peersById } from '../../../core/model/topology';
+import { keysOf } from '../../../core/model/topology';
 import type { RedisCommand } from '../../../topologies/failover/failover-plan';
 import { BUS_OFFSET, setting } from '../../links/ends';
 import { wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn } from './cluster';
 import { noRepair, type Planned, plan, type RepairOf, unknownAddress } from './repair-plan';
-import { type CommandStep, type Condition, waitAtEnd } from './repair-step';
+import type { CommandStep } from './repair-step';
+import { type Condition, waitAtEnd } from './step-condition';
 
 /** Tells cluster nodes each other's current addresses. */
 export function planMeetAgain(repair: RepairOf<'reintroduceNodes'>, snapshot: TopologySnapshot): Planned {

@@ -5,16 +5,9 @@ import { masterOf, observedRole, viewsOf } from '../../../core/model/topology';
 import { nodeRef, REWRITE } from '../../../topologies/failover/failover-plan';
 import { setting } from '../../links/ends';
 import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
-import {
-  type CommandStep,
-  type Condition,
-  configStep,
-  NO_FILE,
-  type RepairStep,
-  type Settings,
-  waitAtEnd,
-} from './repair-step';
+import { type CommandStep, configStep, NO_FILE, type RepairStep, type Settings } from './repair-step';
 import { monitoring, removal, resetStep, settingsAreReset } from './sentinels';
+import { type Condition, waitAtEnd } from './step-condition';
 
 /** Sentinels ask the master for its replicas every ten seconds, and the replica may need a full sync. ms */
 const FOUND_MS = 60_000;

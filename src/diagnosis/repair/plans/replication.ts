@@ -40,8 +40,8 @@ import {
   promoteStep,
   type RepairStep,
   type Settings,
-  SYNCED_MS,
 } from './repair-step';
+import { SYNCED_MS } from './step-condition';
 
 /** Gives a master without replicas an idle node, or a replica of a master that has at least two. */
 export function planAttachReplica(repair: RepairOf<'attachReplica'>, snapshot: TopologySnapshot): Planned {

@@ -4,7 +4,8 @@ import { text } from '../../../core/model/text';
 import { nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver } from '../../../topologies/failover/plan-failover';
 import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
-import { type RepairStep, responds } from './repair-step';
+import type { RepairStep } from './repair-step';
+import { responds } from './step-condition';
 
 /** Restarts all but the first of these sentinels without the id in their files. No command changes a sentinel's id. */
 export function planRenewSentinelIds(

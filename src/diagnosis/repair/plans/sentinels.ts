@@ -29,14 +29,8 @@ import {
   unknownAddress,
   withRemarks,
 } from './repair-plan';
-import {
-  type CommandStep,
-  type Condition,
-  PASSWORD,
-  type RepairStep,
-  type Settings,
-  waitAtEnd,
-} from './repair-step';
+import { type CommandStep, PASSWORD, type RepairStep, type Settings } from './repair-step';
+import { type Condition, waitAtEnd } from './step-condition';
 
 /**
  * Makes these sentinels forget what they monitor and monitor the current master instead. All forget before the first is

@@ -12,7 +12,8 @@ import { text } from '../../../core/model/text';
 import type { RedisCommand } from '../../../topologies/failover/failover-plan';
 import { type Clustered, clusteredIn, clusterMasters, onEveryNode } from './cluster';
 import { epochSteps } from './epochs';
-import type { Condition, RepairStep } from './repair-step';
+import type { RepairStep } from './repair-step';
+import type { Condition } from './step-condition';
 
 /** Gossip spreads a new owner within a second or two, longer on a busy machine. ms */
 const AGREE_MS = 30_000;

@@ -1,3 +1,4 @@
+import { peersById } from '../../../core/model/cluster-facts';
 import {
   countSlots,
   formatSlots,
@@ -10,7 +11,6 @@ import {
 import { openSlots, strandedOn } from '../../../core/model/slots/slot-owners';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { peersById } from '../../../core/model/topology';
 import { wakeSteps } from './by-hand';
 import { type Clustered, clusteredIn, clusterMasters } from './cluster';
 import { type NoRepair, noRepair, type Planned, plan, type RepairOf } from './repair-plan';

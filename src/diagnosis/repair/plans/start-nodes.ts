@@ -7,11 +7,12 @@ import { keysOf, masterOf, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { nodeByRef, nodeRef } from '../../../topologies/failover/failover-plan';
 import { failingOver, promotions, shardFor } from '../../../topologies/failover/plan-failover';
-import { promotedFirst } from '../../../topologies/start-stop/roles-at-start';
+import { promotedFirst } from '../../../topologies/start-stop/newest-copy/decision';
 import { lossByFollowing } from './discarded-data';
 import { noRepair, type Planned, plan, type RepairOf } from './repair-plan';
-import { promoteStep, type RepairStep, responds } from './repair-step';
+import { promoteStep, type RepairStep } from './repair-step';
 import { followStep, masterPasswordSteps } from './replication';
+import { responds } from './step-condition';
 
 /**
  * Starts stopped nodes, or unpauses paused ones. A master that would come back with less data than its replicas would

@@ -1,8 +1,9 @@
+import { knows, ownSlots } from '../../../core/model/cluster-facts';
 import { namesOf } from '../../../core/model/node-names';
 import { countSlots, formatSlots, SLOT_COUNT } from '../../../core/model/slot-ranges';
 import { slotOwners } from '../../../core/model/slots/slot-owners';
 import { text } from '../../../core/model/text';
-import { knows, mastersOf, ownSlots, votingMasters } from '../../../core/model/topology';
+import { mastersOf, votingMasters } from '../../../core/model/topology';
 import { CLUSTER_MASTERS, MIN_SLOTS, replicasOf } from './nodes';
 import { linksAreUp } from './replication-goals';
 import { allRespond, type Check, inTurn, mistake, notYet, ofNodes } from './shortcoming';

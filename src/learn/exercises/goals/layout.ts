@@ -1,3 +1,4 @@
+import { ownSlots } from '../../../core/model/cluster-facts';
 import { shortId } from '../../../core/model/format';
 import { formatSlots } from '../../../core/model/slot-ranges';
 import type { IntendedRole, TopologySnapshot } from '../../../core/model/snapshot';
@@ -7,7 +8,6 @@ import {
   masterOf,
   nameAt,
   observedRole,
-  ownSlots,
   replicationOf,
   viewsOf,
 } from '../../../core/model/topology';

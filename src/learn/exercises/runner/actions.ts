@@ -6,15 +6,17 @@ import {
   unpauseContainer,
 } from '../../../core/docker/containers/containers';
 import { startServer } from '../../../core/docker/containers/start-server';
+import { ownSlots } from '../../../core/model/cluster-facts';
 import type { ExerciseAction, ExerciseCheck, NODE_ACTIONS } from '../../../core/model/exercise-plan';
 import type { Seen } from '../../../core/model/exercise-progress';
 import { Failure, throwIfCancelled } from '../../../core/model/failure';
+import { isPaused, isUp } from '../../../core/model/node-presence';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { includesSlot } from '../../../core/model/slot-ranges';
 import { keySlot } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { containerOf, isPaused, isUp, ownSlots, votingMasters } from '../../../core/model/topology';
+import { containerOf, votingMasters } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
 import { poll } from '../../../core/wait';

@@ -3,6 +3,7 @@ import { putFiles, readFile } from '../../../core/docker/files/files';
 import { assertChecks } from '../../../core/model/checks';
 import { errorMessage, Failure } from '../../../core/model/failure';
 import { sentinelViews } from '../../../core/model/health/node-health';
+import { isPresent } from '../../../core/model/node-presence';
 import { LockLost } from '../../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
@@ -10,7 +11,6 @@ import {
   containerOf,
   dataNodes,
   isAt,
-  isPresent,
   masterOf,
   mastersOf,
   observedRole,

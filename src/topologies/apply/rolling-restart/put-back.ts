@@ -1,9 +1,6 @@
 import { isReplacementFor, nameBefore } from '../../../core/docker/containers/container-row';
-import {
-  inspectContainer,
-  listTopologyContainers,
-  renameContainer,
-} from '../../../core/docker/containers/containers';
+import { inspectContainer, renameContainer } from '../../../core/docker/containers/containers';
+import { listTopologyContainers } from '../../../core/docker/containers/list-containers';
 import { removeSetAside, removeUnborn } from '../../../core/docker/containers/replace-container';
 import type { Engine } from '../../../core/docker/engine';
 import { putFiles, readFile } from '../../../core/docker/files/files';

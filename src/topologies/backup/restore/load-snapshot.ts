@@ -2,14 +2,14 @@
 
 import type { StagedFile } from '../../../core/docker/files/file-streams';
 import { errorMessage, Failure, throwIfCancelled, warnOf } from '../../../core/model/failure';
-import { parseInfo } from '../../../core/model/parse/info';
+import { keysIn, parseInfo } from '../../../core/model/parse/info';
 import { type Text, text } from '../../../core/model/text';
 import { containerOf } from '../../../core/model/topology';
 import type { ServerAccess, TopologyReader } from '../../../core/monitor/roles';
 import { NodeConnection } from '../../../core/redis/connection';
 import { NoRoute } from '../../../core/redis/dial';
 import { rest } from '../../../core/wait';
-import { infoOf, keysIn, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
+import { infoOf, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
 import { ownConnection, targetOf, type Work } from '../../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 import { LOADED_MS } from '../../servers/temporary-server';

@@ -1,4 +1,5 @@
 import type { BackupShard } from '../../../core/model/backup';
+import { clusterOf, ownSlots } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
 import { memoryOf } from '../../../core/model/memory-limits';
 import {
@@ -11,7 +12,6 @@ import {
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { clusterOf, ownSlots } from '../../../core/model/topology';
 import { getOrCreate, groupBy } from '../../../core/model/util/collections';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { askStrandedKeys } from '../../../core/redis/queries/query-stranded-keys';

@@ -14,8 +14,8 @@ import { SENDER_KEY } from '../../../core/model/sample-traffic';
 import { type Text, text } from '../../../core/model/text';
 import { withAllowedSizes } from '../../../core/model/validate-spec';
 import type { NodeControl, Provisioner } from '../../../core/monitor/roles';
-import { indexesOf, librariesOf } from '../../compare-data/beside-keys';
-import { infoOf, keyCounts, type Server, sum } from '../../compare-data/keyspace';
+import { hasData } from '../../compare-data/beside-keys';
+import { sum } from '../../compare-data/keyspace';
 import { choosePorts } from '../../create/choose-ports';
 import { createTopology } from '../../create/create-topology';
 import { generatePassword } from '../../create/new-secrets';
@@ -237,11 +237,6 @@ async function replaceSafely(
   await discardBackup(monitor, engine, before);
   return replaced;
 }
-
-const hasData = async (master: Server): Promise<boolean> =>
-  keyCounts(await infoOf(master, 'keyspace')).size > 0 ||
-  (await librariesOf(master)).size > 0 ||
-  (await indexesOf(master)).length > 0;
 
 /** Restores the previous data. @throws Failure with both causes and the name of the backup when that fails too */
 async function undo(failed: Restore, before: Backup | undefined, first: unknown): Promise<Replaced> {

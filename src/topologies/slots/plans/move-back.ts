@@ -1,9 +1,10 @@
+import { ownSlots } from '../../../core/model/cluster-facts';
 import { Failure } from '../../../core/model/failure';
 import { countSlots, slotsInBoth } from '../../../core/model/slot-ranges';
 import type { Move } from '../../../core/model/slots/migration-progress';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { membersOf, ownSlots, type Shard, topologyStructure } from '../../../core/model/topology';
+import { membersOf, type Shard, topologyStructure } from '../../../core/model/topology';
 import { movingObstacle } from './moves';
 
 /** The activity has a size limit, and a badly fragmented migration would crowd out its other entries. */

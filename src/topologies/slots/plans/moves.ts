@@ -1,9 +1,10 @@
+import { ownSlots, peersOf } from '../../../core/model/cluster-facts';
 import { countSlots, eachSlot, formatSlots, rangesOf, type SlotRange } from '../../../core/model/slot-ranges';
 import type { Move } from '../../../core/model/slots/migration-progress';
 import { openSlots, slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import { hostOf, observedRole, ownSlots, peersOf, topologyStructure } from '../../../core/model/topology';
+import { hostOf, observedRole, topologyStructure } from '../../../core/model/topology';
 import { groupBy } from '../../../core/model/util/collections';
 
 /** A number of slots to move between two masters, before the individual slots are chosen. */
@@ -149,11 +150,7 @@ export function movingObstacle(snapshot: TopologySnapshot): Text | undefined {
   if (owners.disputed.length > 0)
     return text('Nodes disagree about the owner of slots {0}', formatSlots(owners.disputed));
   const open = openSlots(snapshot);
-  if (open.length > 0)
-    return text(
-      'Slots {0} are still being migrated. Finish or undo that migration first.',
-      formatSlots(rangesOf(open)),
-    );
+  if (open.length > 0) return stillMigrating(open);
   const down = snapshot.nodes.find(
     (n) => observedRole(n) === 'master' && n.answer.kind === 'data' && n.answer.cluster?.state === 'fail',
   );
@@ -263,3 +260,9 @@ export function movesOfSlots(
     slots: rangesOf(own.map(({ slot }) => slot)),
   }));
 }
+
+export const stillMigrating = (slots: readonly number[]): Text =>
+  text(
+    'Slots {0} are still being migrated. Finish or undo that migration first.',
+    formatSlots(rangesOf(slots)),
+  );

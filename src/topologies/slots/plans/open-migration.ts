@@ -1,17 +1,8 @@
+import { clusterOf, epochOf, ownSlots, peersOf, selfPeer } from '../../../core/model/cluster-facts';
 import { includesSlot, slotsInBoth } from '../../../core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
-import {
-  clusterOf,
-  epochOf,
-  hostOf,
-  masterOf,
-  mastersOf,
-  observedRole,
-  ownSlots,
-  peersOf,
-  selfPeer,
-} from '../../../core/model/topology';
+import { hostOf, masterOf, mastersOf, observedRole } from '../../../core/model/topology';
 import { userAction } from '../../../core/model/user-actions';
 import { getOrCreate } from '../../../core/model/util/collections';
 

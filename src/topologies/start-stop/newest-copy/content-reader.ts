@@ -1,10 +1,12 @@
 import { readFile } from '../../../core/docker/files/files';
 import { hasLastCommands } from '../../../core/model/copies/file-contents';
 import { Cancelled, warnOf } from '../../../core/model/failure';
+import { isPaused, isUp } from '../../../core/model/node-presence';
 import type { OperationContext } from '../../../core/model/operation-context';
+import { keysIn } from '../../../core/model/parse/info';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { containerOf, isPaused, isUp, keysOf } from '../../../core/model/topology';
+import { containerOf, keysOf } from '../../../core/model/topology';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { NodeControl } from '../../../core/monitor/roles';
 import {
@@ -17,7 +19,6 @@ import { infoOf, type Server } from '../../compare-data/keyspace';
 import { isForeseen } from '../../nodes/node-handle';
 import { reportingWait, settleAll } from '../../nodes/wait';
 import type { TemporaryServer } from '../../servers/temporary-server';
-import { keysIn } from '../master-data';
 import { loadFiles } from './data-files';
 import type { Examined } from './read-member';
 import type { Comparison } from './shard';

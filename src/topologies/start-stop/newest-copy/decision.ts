@@ -125,3 +125,6 @@ export function describeLoss(
         : text('Unpause {0} first.', node),
   };
 }
+
+export const promotedFirst = (old: string, heir: string): Text =>
+  text('{0} has lost data that its replicas still have, so {1} is promoted to master first', old, heir);

@@ -1,16 +1,10 @@
 import { readFile } from '../../../core/docker/files/files';
+import { isUp } from '../../../core/model/node-presence';
 import { parseClusterNodes } from '../../../core/model/parse/cluster-nodes';
 import { chosenByMost } from '../../../core/model/sizes';
 import { includesSlot } from '../../../core/model/slot-ranges';
 import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import {
-  containerOf,
-  isUp,
-  masterOf,
-  nodeAt,
-  sentinelsMaster,
-  serversBeside,
-} from '../../../core/model/topology';
+import { containerOf, masterOf, nodeAt, sentinelsMaster, serversBeside } from '../../../core/model/topology';
 import type { NodeControl, TopologyReader } from '../../../core/monitor/roles';
 import { readStartup } from '../../../core/startup/read-startup';
 import { shardFor } from '../../failover/plan-failover';

@@ -1,8 +1,8 @@
 import { Failure } from '../../../core/model/failure';
+import { isAbsent, isPresent } from '../../../core/model/node-presence';
 import { NEVER, type OperationContext, refuseLoss } from '../../../core/model/operation-context';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { isAbsent, isPresent } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';
 import { failingOver } from '../../failover/plan-failover';

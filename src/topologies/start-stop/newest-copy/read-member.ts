@@ -19,16 +19,16 @@ import {
 } from '../../../core/model/copies/stop-record';
 import type { TakeDownRecord } from '../../../core/model/copies/take-down-record';
 import { isFailure, warnOf } from '../../../core/model/failure';
+import { isPaused, isUp } from '../../../core/model/node-presence';
 import { hasSearchModule, INDEX_COUNT } from '../../../core/model/parse/beside-keys';
-import { type Info, replicationFacts, serverFacts } from '../../../core/model/parse/info';
+import { type Info, keysIn, replicationFacts, serverFacts } from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
-import { containerOf, isPaused, isUp, masterOf, nodeAt, serversBeside } from '../../../core/model/topology';
+import { containerOf, masterOf, nodeAt, serversBeside } from '../../../core/model/topology';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { readStartup, type Startup } from '../../../core/startup/read-startup';
 import { hasSyncSnapshot, LOG_LINES } from '../../backup/snapshots/data-files';
 import type { Server } from '../../nodes/node-handle';
 import { readInfo } from '../../nodes/node-state';
-import { keysIn } from '../master-data';
 import { findDataFiles, findSnapshot } from './data-files';
 import type { Member } from './shard';
 

@@ -3,13 +3,14 @@
 import { Failure } from '../../../core/model/failure';
 import { formatCount } from '../../../core/model/format';
 import { versionOf } from '../../../core/model/images/server-version';
+import { isPaused, isUp } from '../../../core/model/node-presence';
 import { LockLost, LossRefused, refuseLoss } from '../../../core/model/operation-context';
 import { serverFacts } from '../../../core/model/parse/info';
 import { includesSlot } from '../../../core/model/slot-ranges';
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import { containerOf, dataNodes, isPaused, isUp } from '../../../core/model/topology';
+import { containerOf, dataNodes } from '../../../core/model/topology';
 import { backUpNode } from '../../backup/create-backup';
 import { infoOf, scanKeys } from '../../compare-data/keyspace';
 import { explained, type Remark, type Task } from '../../nodes/node-handle';

@@ -7,11 +7,12 @@ import { recordAbout, type StopRecord } from '../../../core/model/copies/stop-re
 import { stoppedMastersIn, type TakeDownRecord } from '../../../core/model/copies/take-down-record';
 import { existing, throwIfCancelled, warnOf } from '../../../core/model/failure';
 import { someNames } from '../../../core/model/node-names';
+import { isAbsent, isPaused, isUp } from '../../../core/model/node-presence';
 import type { OperationContext } from '../../../core/model/operation-context';
 import type { Info } from '../../../core/model/parse/info';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { containerOf, isAbsent, isPaused, isUp, observedRole } from '../../../core/model/topology';
+import { containerOf, observedRole } from '../../../core/model/topology';
 import { getOrCreate } from '../../../core/model/util/collections';
 import type { NodeControl } from '../../../core/monitor/roles';
 import { rest } from '../../../core/wait';

@@ -5,6 +5,7 @@ import {
   type ShownRole,
   topologyCapabilities,
 } from '../../../core/model/capabilities';
+import { ownSlots } from '../../../core/model/cluster-facts';
 import { openStep } from '../../../core/model/exercise-steps';
 import { shortId } from '../../../core/model/format';
 import {
@@ -45,7 +46,6 @@ import { joinTexts, type Text, text } from '../../../core/model/text';
 import {
   addressOf,
   observedRole,
-  ownSlots,
   requiresClientCertificates,
   type Shard,
   usesTls,

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Disposable, type Event, EventEmitter, type TreeView, window } from 'vscode';
-import { errorMessage, Failure } from '../../../core/model/failure';
+import { debugOf, errorMessage, Failure } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { EngineMonitor } from '../../../core/monitor/engine-monitor';
 import type { EngineSessions } from '../../../core/monitor/engine-sessions';
@@ -71,12 +71,8 @@ export class RowKeeper implements Disposable {
   /** Does nothing while the view is hidden, because `reveal` would open it. */
   async #reveal(id: string, options: { select: boolean; expand?: boolean }): Promise<void> {
     if (!this.view.visible) return;
-    try {
-      await this.view.reveal(id, { ...options, focus: false });
-    } catch (error) {
-      // The row may have been removed meanwhile.
-      this.log.debug(`row ${id}: ${errorMessage(error)}`);
-    }
+    // The row may have been removed meanwhile.
+    await this.view.reveal(id, { ...options, focus: false }).then(undefined, debugOf(this.log, `row ${id}`));
   }
 }
 

@@ -1,10 +1,11 @@
 import { window } from 'vscode';
+import { ownSlots } from '../../../core/model/cluster-facts';
 import { describeReplicas } from '../../../core/model/describe-roles';
 import { Cancelled, Failure } from '../../../core/model/failure';
 import { formatSlots } from '../../../core/model/slot-ranges';
 import type { TopologySnapshot } from '../../../core/model/snapshot';
 import { text } from '../../../core/model/text';
-import { ownSlots, topologyStructure } from '../../../core/model/topology';
+import { topologyStructure } from '../../../core/model/topology';
 import { type Question, without } from '../../../topologies/proposal';
 import { NO_SLOTS_YET } from '../../../topologies/scaling/plan-addition';
 import type { NamedAddition } from '../../../topologies/scaling/scaling';

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { listAllContainers } from '../../../core/docker/containers/containers';
+import { listAllContainers } from '../../../core/docker/containers/list-containers';
 import type { Engine } from '../../../core/docker/engine';
 import { listLocalImages } from '../../../core/docker/images/images';
 import { listTopologyNetworks } from '../../../core/docker/networks/networks';

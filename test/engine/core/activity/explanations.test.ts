@@ -1,11 +1,12 @@
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import type { TimelineEntry } from '../../../../src/core/activity/entry';
 import { Timelines } from '../../../../src/core/activity/timelines';
+import { peersOf } from '../../../../src/core/model/cluster-facts';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, masterOf, observedRole, peersOf, viewsOf } from '../../../../src/core/model/topology';
+import { containerOf, masterOf, observedRole, viewsOf } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { Fixture, node, quickFailover, work } from '../../../fixtures/fixture';
 import { onServers } from '../../../fixtures/variants';

@@ -8,7 +8,6 @@ import {
   createContainer,
   inspectContainer,
   killContainer,
-  listTopologyContainers,
   pauseContainer,
   removeContainer,
   renameContainer,
@@ -16,6 +15,7 @@ import {
   stopContainer,
   unpauseContainer,
 } from '../../../../src/core/docker/containers/containers';
+import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { followLogs } from '../../../../src/core/docker/containers/logs';
 import { startServer } from '../../../../src/core/docker/containers/start-server';
 import { stopServer } from '../../../../src/core/docker/containers/stop-server';

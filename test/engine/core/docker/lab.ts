@@ -2,11 +2,8 @@ import { homedir } from 'node:os';
 import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
 import { resolveEndpoint } from '../../../../src/core/docker/connection/endpoint';
 import { isPodman } from '../../../../src/core/docker/connection/podman';
-import {
-  createContainer,
-  listAllContainers,
-  removeContainer,
-} from '../../../../src/core/docker/containers/containers';
+import { createContainer, removeContainer } from '../../../../src/core/docker/containers/containers';
+import { listAllContainers } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { LABEL, writeNodeLabels } from '../../../../src/core/docker/labels';
 import { listTopologyNetworks, removeNetwork } from '../../../../src/core/docker/networks/networks';

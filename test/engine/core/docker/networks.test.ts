@@ -1,12 +1,9 @@
 // @module-tag core
 // @module-tag prefer-docker
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import {
-  listTopologyContainers,
-  startContainer,
-  stopContainer,
-} from '../../../../src/core/docker/containers/containers';
+import { startContainer, stopContainer } from '../../../../src/core/docker/containers/containers';
 import { allowsFixedAddress } from '../../../../src/core/docker/containers/helper-container';
+import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { replaceContainer } from '../../../../src/core/docker/containers/replace-container';
 import { LABEL } from '../../../../src/core/docker/labels';
 import {

@@ -11,7 +11,8 @@ import { fileContent } from '../../../../src/core/startup/content';
 import { imageNamed, imageOf, inStockImage } from '../../../../src/core/startup/images';
 import { readStart } from '../../../../src/core/startup/read-start';
 import { optionLines } from '../../../../src/core/startup/server-command';
-import { isKnown, plainWord } from '../../../../src/core/startup/traced';
+import { plainWord } from '../../../../src/core/startup/traced';
+import { isKnown } from '../../../../src/core/startup/unknown-text';
 import { ByHand } from '../../../fixtures/by-hand';
 import { Unavailable } from '../../../lab/unavailable';
 

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole, selfPeer } from '../../../../src/core/model/topology';
+import { containerOf, observedRole } from '../../../../src/core/model/topology';
 import { gatherEvidence } from '../../../../src/diagnosis/evidence/collect-evidence';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { docker } from '../../../fixtures/docker-command';

@@ -1,7 +1,8 @@
 import { onTestFinished } from 'vitest';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { existing } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { observedRole, ownSlots } from '../../../../src/core/model/topology';
+import { observedRole } from '../../../../src/core/model/topology';
 import { proposeApply } from '../../../../src/topologies/apply/apply';
 import { changeRequest } from '../../../../src/topologies/apply/requested-changes';
 import { backUpTopology, restoreTopology } from '../../../../src/topologies/backup/backup';

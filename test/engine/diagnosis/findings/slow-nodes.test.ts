@@ -1,11 +1,12 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { isAlarm } from '../../../../src/core/model/health/shown-state';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { openSlots, slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import type { Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { keysOf, ownSlots } from '../../../../src/core/model/topology';
+import { keysOf } from '../../../../src/core/model/topology';
 import { awaitSlowNodes } from '../../../../src/core/monitor/await-slow-nodes';
 import { NoReply } from '../../../../src/core/redis/reply';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';

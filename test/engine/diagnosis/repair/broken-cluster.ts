@@ -1,8 +1,9 @@
 import { expect } from 'vitest';
+import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import type { Finding } from '../../../../src/core/model/rules/rule';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf, selfPeer, topologyStructure } from '../../../../src/core/model/topology';
+import { containerOf, topologyStructure } from '../../../../src/core/model/topology';
 import { Watch } from '../../../fixtures/findings-watch';
 import { Fixture } from '../../../fixtures/fixture';
 import { agreed, lines, Repairer } from '../../../fixtures/repairer';

@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { putFiles, readFile } from '../../../../src/core/docker/files/files';
+import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import { type Failure, failureSentence } from '../../../../src/core/model/failure';
 import type { Repair } from '../../../../src/core/model/rules/remedy';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, masterOf, selfPeer, topologyStructure } from '../../../../src/core/model/topology';
+import { containerOf, masterOf, topologyStructure } from '../../../../src/core/model/topology';
 import type { Conflict } from '../../../../src/diagnosis/repair/plans/repair-plan';
 import { runRepair } from '../../../../src/diagnosis/repair/run-repair';
 import { SERVER_GID, SERVER_UID } from '../../../../src/topologies/servers/inspect-image';

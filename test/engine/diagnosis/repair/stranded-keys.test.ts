@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
+import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { masterOf, observedRole, selfPeer } from '../../../../src/core/model/topology';
+import { masterOf, observedRole } from '../../../../src/core/model/topology';
 import { askStrandedKeys } from '../../../../src/core/redis/queries/query-stranded-keys';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { cli, succeed } from '../../../fixtures/command-line';

@@ -1,11 +1,12 @@
 import { marked } from 'marked';
 import { afterAll, expect, test } from 'vitest';
 import { markdownText } from '../../../../src/core/document';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { configWords } from '../../../../src/core/model/quoting';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { findNodeByName, masterOf, ownSlots } from '../../../../src/core/model/topology';
+import { findNodeByName, masterOf } from '../../../../src/core/model/topology';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { explainTopology } from '../../../../src/diagnosis/reports/report';
 import { applicationOn } from '../../../../src/features';

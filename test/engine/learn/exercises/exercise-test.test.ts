@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { listTopologyContainers } from '../../../../src/core/docker/containers/containers';
+import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { listTopologyNetworks } from '../../../../src/core/docker/networks/networks';
 import { listTopologyVolumes } from '../../../../src/core/docker/volumes/volumes';
 import { cli, start } from '../../../fixtures/command-line';

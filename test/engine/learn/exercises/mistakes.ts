@@ -1,8 +1,9 @@
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { currentStep, type StepId } from '../../../../src/core/model/exercise-steps';
 import { slotsInBoth } from '../../../../src/core/model/slot-ranges';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
-import { observedRole, ownSlots, viewsOf } from '../../../../src/core/model/topology';
+import { observedRole, viewsOf } from '../../../../src/core/model/topology';
 import { isReached } from '../../../../src/learn/exercises/goals/progress';
 import { allotSlots } from '../../../../src/topologies/create/cluster-config';
 

@@ -1,13 +1,14 @@
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { markdownText } from '../../../../src/core/document';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { currentStep, STEPS } from '../../../../src/core/model/exercise-steps';
 import { seriousIn } from '../../../../src/core/model/health/topology-health';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { masterOf, observedRole, ownSlots } from '../../../../src/core/model/topology';
+import { masterOf, observedRole } from '../../../../src/core/model/topology';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { verifyAndDiagnose } from '../../../../src/diagnosis/findings/verify';
 import { repairTopology } from '../../../../src/diagnosis/repair/repair';

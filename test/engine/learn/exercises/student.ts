@@ -1,10 +1,10 @@
 import { onTestFinished } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
+import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import { STEPS } from '../../../../src/core/model/exercise-steps';
 import { existing } from '../../../../src/core/model/failure';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
-import { selfPeer } from '../../../../src/core/model/topology';
 import { applicationOn } from '../../../../src/features';
 import { addressWords } from '../../../../src/learn/console/addresses';
 import type { ConsoleEntry } from '../../../../src/learn/console/entry';

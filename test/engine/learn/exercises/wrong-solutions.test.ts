@@ -1,13 +1,14 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { ClosableApplication } from '../../../../src/core/application';
 import { markdownText } from '../../../../src/core/document';
+import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import { currentStep, type StepId } from '../../../../src/core/model/exercise-steps';
 import { seriousIn } from '../../../../src/core/model/health/topology-health';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { selfPeer, sentinelsMaster, votingMasters } from '../../../../src/core/model/topology';
+import { sentinelsMaster, votingMasters } from '../../../../src/core/model/topology';
 import { writeExercise } from '../../../../src/core/monitor/listing/exercise-records';
 import { diagnoseTopology } from '../../../../src/diagnosis/findings/diagnose';
 import { applicationOn } from '../../../../src/features';

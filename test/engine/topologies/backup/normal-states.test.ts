@@ -1,9 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { exec } from '../../../../src/core/docker/exec/exec';
 import type { Backup } from '../../../../src/core/model/backup';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { LossRefused } from '../../../../src/core/model/operation-context';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { containerOf, ownSlots } from '../../../../src/core/model/topology';
+import { containerOf } from '../../../../src/core/model/topology';
 import { totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
+import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { render } from '../../../../src/core/model/text';
-import { selfPeer } from '../../../../src/core/model/topology';
 import { backUpTopology, restoreTopology } from '../../../../src/topologies/backup/backup';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { AppFixture } from '../../../fixtures/app-fixture';

@@ -1,9 +1,10 @@
 import { afterAll, expect, test } from 'vitest';
 import { exec } from '../../../../src/core/docker/exec/exec';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { countSlots } from '../../../../src/core/model/slot-ranges';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole, ownSlots, topologyStructure } from '../../../../src/core/model/topology';
+import { containerOf, observedRole, topologyStructure } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { verifyTopology } from '../../../../src/topologies/verify/verify-topology';
 import { Fixture, node, work } from '../../../fixtures/fixture';

@@ -2,11 +2,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import {
-  listTopologyContainers,
-  removeContainer,
-  startContainer,
-} from '../../../../src/core/docker/containers/containers';
+import { removeContainer, startContainer } from '../../../../src/core/docker/containers/containers';
+import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { Failure } from '../../../../src/core/model/failure';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';

@@ -1,7 +1,8 @@
 import { afterAll, expect, test } from 'vitest';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { countsPerSlot, isSlotHeat } from '../../../../src/core/model/slots/slot-stats';
-import { observedRole, ownSlots } from '../../../../src/core/model/topology';
+import { observedRole } from '../../../../src/core/model/topology';
 import { slotHeat } from '../../../../src/topologies/slots/estimate';
 import { Fixture, node } from '../../../fixtures/fixture';
 

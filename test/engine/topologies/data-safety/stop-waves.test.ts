@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { exec } from '../../../../src/core/docker/exec/exec';
-import { containerOf, isUp } from '../../../../src/core/model/topology';
+import { isUp } from '../../../../src/core/model/node-presence';
+import { containerOf } from '../../../../src/core/model/topology';
 import { readStartup } from '../../../../src/core/startup/read-startup';
 import { stopNodes } from '../../../../src/topologies/start-stop/lifecycle';
 import { work } from '../../../fixtures/fixture';

@@ -1,9 +1,10 @@
 import { afterAll, expect } from 'vitest';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { masterOf, observedRole, ownSlots } from '../../../../src/core/model/topology';
+import { masterOf, observedRole } from '../../../../src/core/model/topology';
 import { deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { Fixture, node } from '../../../fixtures/fixture';
 import { masters } from '../../../fixtures/slot-moves';

@@ -1,6 +1,7 @@
 import { randomUUID, X509Certificate } from 'node:crypto';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { listTopologyContainers, removeContainer } from '../../../../src/core/docker/containers/containers';
+import { removeContainer } from '../../../../src/core/docker/containers/containers';
+import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { readFile } from '../../../../src/core/docker/files/files';
 import { LABEL, writeTopologyLabels } from '../../../../src/core/docker/labels';
 import { networkAddresses, removeNetwork } from '../../../../src/core/docker/networks/networks';

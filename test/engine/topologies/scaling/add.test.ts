@@ -1,14 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
+import { ownSlots, selfPeer } from '../../../../src/core/model/cluster-facts';
 import { describeShape } from '../../../../src/core/model/health/describe';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { render } from '../../../../src/core/model/text';
-import {
-  masterOf,
-  observedRole,
-  ownSlots,
-  selfPeer,
-  topologyStructure,
-} from '../../../../src/core/model/topology';
+import { masterOf, observedRole, topologyStructure } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { addNodes, prepareAddition } from '../../../../src/topologies/scaling/add-nodes';
 import { type AdditionRequest, additionObstacle } from '../../../../src/topologies/scaling/plan-addition';

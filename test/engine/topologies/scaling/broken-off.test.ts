@@ -1,11 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, expect, test } from 'vitest';
 import { Migrations } from '../../../../src/core/activity/running-migrations';
-import {
-  listTopologyContainers,
-  removeContainer,
-  startContainer,
-} from '../../../../src/core/docker/containers/containers';
+import { removeContainer, startContainer } from '../../../../src/core/docker/containers/containers';
+import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import { Cancelled, Failure } from '../../../../src/core/model/failure';
 import { topologyHealth } from '../../../../src/core/model/health/topology-health';
 import { render } from '../../../../src/core/model/text';

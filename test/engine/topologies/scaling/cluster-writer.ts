@@ -1,6 +1,7 @@
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { observedRole, ownSlots } from '../../../../src/core/model/topology';
+import { observedRole } from '../../../../src/core/model/topology';
 import { clientFor } from '../../../bench/failover/clients';
 import { Writer } from '../../../bench/failover/writer';
 import type { Fixture } from '../../../fixtures/fixture';

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { eachSlot } from '../../../../src/core/model/slot-ranges';
 import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import { render } from '../../../../src/core/model/text';
-import { ownSlots } from '../../../../src/core/model/topology';
 import { NodeConnection } from '../../../../src/core/redis/connection';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';

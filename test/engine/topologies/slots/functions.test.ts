@@ -1,8 +1,8 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { Migrations } from '../../../../src/core/activity/running-migrations';
+import { ownSlots } from '../../../../src/core/model/cluster-facts';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
-import { ownSlots } from '../../../../src/core/model/topology';
 import { removeTopology } from '../../../../src/topologies/removal/remove-topology';
 import { moveSlots } from '../../../../src/topologies/slots/move-slots';
 import { cli, succeed } from '../../../fixtures/command-line';

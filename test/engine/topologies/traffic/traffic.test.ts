@@ -1,10 +1,11 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { selfPeer } from '../../../../src/core/model/cluster-facts';
 import { DEFAULT_TRAFFIC, SAMPLE_PREFIX, SENDER_KEY } from '../../../../src/core/model/sample-traffic';
 import { keySlot } from '../../../../src/core/model/slots/key-slot';
 import { slotOwners } from '../../../../src/core/model/slots/slot-owners';
 import type { NodeSnapshot, ServerFacts } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
-import { containerOf, masterOf, observedRole, selfPeer } from '../../../../src/core/model/topology';
+import { containerOf, masterOf, observedRole } from '../../../../src/core/model/topology';
 import { applicationOn } from '../../../../src/features';
 import { createBackup, discardBackup } from '../../../../src/topologies/backup/create-backup';
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';

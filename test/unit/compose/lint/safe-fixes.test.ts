@@ -134,7 +134,7 @@ test('--max-warnings fails a run that has more', async () => {
   const codes = [];
   for (const count of ['1', '0']) codes.push((await folder.lint('--max-warnings', count)).code);
   expect(codes).toEqual([0, 1]);
-  await expect(folder.lint('--max-warnings', 'few')).rejects.toThrow('Give a whole number');
+  await expect(folder.lint('--max-warnings', 'few')).rejects.toThrow('Use a whole number');
 });
 
 test('a name is shown whole although the password is a part of it', async () => {

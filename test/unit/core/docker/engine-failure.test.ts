@@ -5,11 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { connectEngine, pingEngine } from '../../../../src/core/docker/connection/connect-engine';
-import {
-  listTopologyContainers,
-  removeContainer,
-  startContainer,
-} from '../../../../src/core/docker/containers/containers';
+import { removeContainer, startContainer } from '../../../../src/core/docker/containers/containers';
+import { listTopologyContainers } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
 import {
   engineFailure,

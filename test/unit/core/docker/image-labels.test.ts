@@ -5,7 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectEngine } from '../../../../src/core/docker/connection/connect-engine';
-import { listAllContainers, listTopologyContainers } from '../../../../src/core/docker/containers/containers';
+import {
+  listAllContainers,
+  listTopologyContainers,
+} from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { LABEL, type NodeLabels, ownLabels, writeNodeLabels } from '../../../../src/core/docker/labels';
 import { readPins } from '../../../../src/core/locks/run-lease';

@@ -1,6 +1,6 @@
 // @module-tag posix
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { listAllContainers } from '../../../../src/core/docker/containers/containers';
+import { listAllContainers } from '../../../../src/core/docker/containers/list-containers';
 import type { Engine } from '../../../../src/core/docker/engine';
 import { GET, Machine } from '../../../../src/core/docker/swarm/swarm-machines';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';

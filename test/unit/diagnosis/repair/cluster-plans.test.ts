@@ -4,7 +4,7 @@ import type { ClusterPeer, NodeSnapshot, OpenSlot } from '../../../../src/core/m
 import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
 import type { Planned } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import type { KeyCounts } from '../../../../src/diagnosis/repair/plans/settle-slots';
 import { master, observed, replica, topology, view } from '../../../fixtures/offline/observed';
 

@@ -4,7 +4,7 @@ import type { NodeSnapshot, SentinelView } from '../../../../src/core/model/snap
 import { render } from '../../../../src/core/model/text';
 import { planRepair } from '../../../../src/diagnosis/repair/plans/plan-repair';
 import type { Planned } from '../../../../src/diagnosis/repair/plans/repair-plan';
-import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-plan';
+import { shownStep } from '../../../../src/diagnosis/repair/plans/repair-step';
 import { moveSentinelFile } from '../../../../src/diagnosis/repair/plans/sentinels';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
 

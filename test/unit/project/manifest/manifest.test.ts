@@ -341,8 +341,8 @@ describe('when-clauses', () => {
       'redisTopologyLab.listed',
       'redisTopologyLab.previewsPatch',
     ]);
-    const setters = readText('src/ui/core/context-keys.ts') + readText('src/ui/drills/cluster-check.ts');
-    for (const key of keys) expect(setters).toContain(`'${key}'`);
+    const setters = readText('src/ui/core/context-keys.ts').replaceAll('redisTopologyLab.', '');
+    for (const key of keys) expect(setters).toContain(`'${key.replace('redisTopologyLab.', '')}'`);
   });
 
   it.each([

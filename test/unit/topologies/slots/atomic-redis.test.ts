@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { redisJobs } from '../../../../src/topologies/slots/atomic';
-import type { CountedMove, MigrationNode } from '../../../../src/topologies/slots/migration-node';
+import type { CountedMove } from '../../../../src/topologies/slots/count-keys';
+import type { MigrationNode } from '../../../../src/topologies/slots/migration-node';
 
 const TRIM =
   'Main channel - Failed to sync with source node: Error reply to CLUSTER SYNCSLOTS SYNC from the source: -ERR Trim is disabled by module';

@@ -1,11 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ServerError } from '../../../../src/core/redis/reply';
 import { valkeyJobs } from '../../../../src/topologies/slots/atomic';
-import type {
-  CountedMove,
-  MigrationNode,
-  MigrationNodes,
-} from '../../../../src/topologies/slots/migration-node';
+import type { CountedMove } from '../../../../src/topologies/slots/count-keys';
+import type { MigrationNode, MigrationNodes } from '../../../../src/topologies/slots/migration-node';
 
 /** CLUSTER NODES, when one of them owns the slots. */
 const nodes = (owner: string) =>

@@ -1,0 +1,48 @@
+import { peerReportOn } from './answers/peer-reports';
+import type { SlotRange } from './slot-ranges';
+import type { ClusterPeer, ClusterView, NodeSnapshot, TopologySnapshot } from './snapshot';
+import { oncePer } from './util/collections';
+
+/** What a cluster node reported about its cluster in the last round. */
+export const clusterOf = ({ answer }: NodeSnapshot): ClusterView | undefined =>
+  answer.kind === 'data' ? answer.cluster : undefined;
+
+export const reportsClusterDown = (node: NodeSnapshot): boolean => clusterOf(node)?.state === 'fail';
+
+/** The line of CLUSTER NODES in which a node describes itself. */
+export function selfPeer({ answer }: NodeSnapshot): ClusterPeer | undefined {
+  return answer.kind === 'data' && answer.cluster ? ownLine(answer.cluster) : undefined;
+}
+
+const ownLine = oncePer((view: ClusterView) => view.peers.find((p) => p.id === view.myId));
+
+/** The slots a cluster node claims to own. */
+export function ownSlots(node: NodeSnapshot): readonly SlotRange[] {
+  return selfPeer(node)?.slots ?? [];
+}
+
+/** The slots of a master that was not asked, according to a node that is connected to it. Undefined for every other node. */
+export function slotsElsewhere(
+  node: NodeSnapshot,
+  snapshot: TopologySnapshot,
+): readonly SlotRange[] | undefined {
+  const said = peerReportOn(node, snapshot);
+  return said?.isUp && said.role === 'master' ? (said.slots ?? []) : undefined;
+}
+
+/** Whether a node is a master that we cannot ask, but that others are connected to. */
+export const isMasterElsewhere = (node: NodeSnapshot | undefined, snapshot: TopologySnapshot): boolean =>
+  node !== undefined && slotsElsewhere(node, snapshot) !== undefined;
+
+/** A cluster node's view by node id. Cached, so that 100 views of 100 nodes are not indexed again every second. */
+export const peersById = oncePer(
+  (view: ClusterView): ReadonlyMap<string, ClusterPeer> => new Map(view.peers.map((p) => [p.id, p])),
+);
+
+/** Whether a cluster node has completed its handshake with another. */
+export const knows = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
+  peersOf(node).some(({ id }) => id === selfPeer(other)?.id);
+
+export const peersOf = (node: NodeSnapshot): readonly ClusterPeer[] => clusterOf(node)?.peers ?? [];
+
+export const epochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;

@@ -1,0 +1,14 @@
+import type { NodeSnapshot } from './snapshot';
+
+/** Whether a node's container has a process, even a frozen one. */
+export const isUp = ({ container }: NodeSnapshot): boolean =>
+  container?.state === 'running' || container?.state === 'paused';
+
+export const isPaused = ({ container }: NodeSnapshot): boolean => container?.state === 'paused';
+
+/** Whether a node still has its memory, but is paused or cut off from its network. */
+export const isAbsent = (node: NodeSnapshot): boolean =>
+  isPaused(node) || node.container?.cutOffFrom !== undefined;
+
+/** Whether a node's container runs, where clients and other nodes can reach it. */
+export const isPresent = (node: NodeSnapshot): boolean => isUp(node) && !isAbsent(node);

@@ -78,8 +78,6 @@ export class BareDebian {
       ...['sh', join(projectDir, 'test', 'lab', 'enter-root.sh'), this.#root],
       ...USERS[user],
       ...['env', '-i', `--chdir=${HOME}/my clone`, `HOME=${HOME}`, `NODE_EXTRA_CA_CERTS=${CERTIFICATES}`],
-      // This Node would look for that file where it was installed on this machine.
-      'OPENSSL_CONF=/opt/node/ssl/openssl.cnf',
       ...['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin', 'sh', '-c', line],
     ];
     return tryRun(program, args, { timeoutMs: 30 * 60_000 });
@@ -105,6 +103,8 @@ export class BareDebian {
       ['-a', await condaPackages('node-26', ['nodejs=26']), join(this.#root, 'opt/node')],
       LIMITS,
     );
+    // This Node looks for openssl.cnf where it was installed on this machine. A missing file is fine, a closed folder is not.
+    chmodSync(join(this.#root, 'root'), 0o755);
     for (const name of ['node', 'npm', 'npx'])
       symlinkSync(`/opt/node/bin/${name}`, join(this.#root, 'usr/local/bin', name));
   }

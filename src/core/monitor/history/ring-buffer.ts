@@ -40,10 +40,10 @@ export class Ring implements Iterable<Point> {
     for (const i of this.#at.keys()) yield this.#point(i);
   }
 
-  /** Undefined if no value is known. Copies no points, because it is called for every replica each second. */
+  /** Undefined if no value is known. */
   highest(): number | undefined {
-    const highest = this.#value.reduce((most, value) => (Number.isNaN(value) ? most : Math.max(most, value)), -Infinity);
-    return highest > -Infinity ? highest : undefined;
+    const known = this.#value.filter((value) => !Number.isNaN(value));
+    return known.length > 0 ? Math.max(...known) : undefined;
   }
 
   /**

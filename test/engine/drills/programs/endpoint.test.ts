@@ -6,6 +6,7 @@ import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startTopology } from '../../../../src/cli/library/start-topology';
 import { CLIENT_LIBRARIES } from '../../../../src/drills/programs/advice/catalog';
+import { nextPorts } from '../../../../src/test/lab/port-blocks';
 import { cli } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
 import { currentRedisPy } from './current-redis-py';
@@ -23,16 +24,9 @@ function connect(url: string, options: RedisOptions = {}): Redis {
   return client;
 }
 
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
-}
-
 async function drillWebServer(clientOptions: string, how = ['--drill', 'freeze']) {
-  const port = await freePort();
+  // A port that the kernel hands out could be taken before the server starts.
+  const port = nextPorts().firstPort;
   const fields = { ...SMALL, ...(how.includes('replication') ? {} : quickFailover(1000)) };
   const settings = Object.entries(fields).flatMap(([name, value]) => ['--set', `${name}=${value}`]);
   const drill = [...how, '--hold', '5s', '--request', `http://127.0.0.1:${port}/`];
@@ -46,7 +40,7 @@ async function drillWebServer(clientOptions: string, how = ['--drill', 'freeze']
     '--',
     ...server,
   );
-  expect(stdout, stderr.slice(-1000)).not.toBe('');
+  expect(stdout, stderr.slice(-2000)).toContain('"programs"');
   const counts = [...stderr.matchAll(/acknowledged (\d+)\n/g)].map(([, count]) => Number(count));
   return { code, result: JSON.parse(stdout), lostByOwnLog: counts.length - (counts.at(-1) ?? 0) };
 }
@@ -144,7 +138,7 @@ test.each([
 test('an endpoint with TLS and a password follows a failover, and closes with its topology', {
   tags: ['release'],
 }, async () => {
-  const port = await freePort();
+  const port = nextPorts().firstPort;
   await using redis = await startTopology({
     ...SMALL,
     tls: true,

@@ -6,9 +6,9 @@ import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startTopology } from '../../../../src/cli/library/start-topology';
 import { CLIENT_LIBRARIES } from '../../../../src/drills/programs/advice/catalog';
-import { nextPorts } from '../../../../src/test/lab/port-blocks';
 import { cli } from '../../../fixtures/command-line';
 import { quickFailover } from '../../../fixtures/fixture';
+import { nextPorts } from '../../../lab/port-blocks';
 import { currentRedisPy } from './current-redis-py';
 
 const SMALL = { image: 'redis:8.6', replicas: 1 };

@@ -29,7 +29,7 @@ async function lockedServer() {
   return { ns, api, verdict, withoutSocket: { TMPDIR }, token: await ns.token() };
 }
 
-const HEALTHY = /^✔.*redis-0 is master/;
+const HEALTHY = /^✔.*redis-0 is a single server/;
 
 const UNVERIFIED = { 'insecure-skip-tls-verify': true, 'certificate-authority-data': undefined };
 

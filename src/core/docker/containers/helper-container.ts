@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import type { Duplex } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
+import type { Duplex, Readable } from 'node:stream';
+import { buffer, json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DATA_DIR } from '../../model/config/node-paths';
 import { ignoring, throwIfCancelled } from '../../model/failure';
 import { shortContainerId } from '../../model/format';
 import { type Text, text } from '../../model/text';
+import { dial } from '../connection/podman';
 import { type Engine, request } from '../engine';
 import { isAlreadyDone, isNotFound, isRefusal } from '../engine-errors';
 import { combinedOutput, Demultiplexer } from '../exec/demux';
@@ -68,17 +69,17 @@ export async function runOnce(
   }
 }
 
-async function runToEnd(
-  engine: Engine,
-  id: string,
-  abortSignal: AbortSignal,
-): Promise<{ exitCode: number; output: string }> {
+async function runToEnd(engine: Engine, id: string, abortSignal: AbortSignal): ReturnType<typeof runOnce> {
   const container = engine.docker.getContainer(id);
   const stream = await container.attach({ stream: true, stdout: true, stderr: true, abortSignal });
   const printed = buffer(stream);
-  const ended: Promise<{ StatusCode: number }> = container.wait({ condition: 'next-exit', abortSignal });
-  await Promise.all([container.start({ abortSignal }), printed, ended]);
-  return { exitCode: (await ended).StatusCode, output: combinedOutput(await printed) };
+  // Only the headers of its response show that the engine waits, and would not miss the exit of a short program.
+  const wait = { method: 'POST', path: `/containers/${id}/wait?`, options: { condition: 'next-exit' } };
+  const untilHeaders = { isStream: true, statusCodes: { 200: true }, abortSignal };
+  const waiting = dial<Readable>(engine.docker.modem, { ...wait, ...untilHeaders });
+  const ended = waiting.then((reply) => Promise.all([json(reply), container.start({ abortSignal })]));
+  const [[exit], output] = await Promise.all([ended, printed]);
+  return { exitCode: (exit as { StatusCode: number }).StatusCode, output: combinedOutput(output) };
 }
 
 /**

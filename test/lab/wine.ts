@@ -103,6 +103,10 @@ function windowsNode(): Promise<string> {
     if (existsSync(join(prefix, 'npx.cmd'))) return prefix;
     if (!findProgram('micromamba')) throw new Unavailable('micromamba, to get Node for Windows');
     const from = ['--override-channels', '--channel', 'conda-forge', '--platform', 'win-64'];
+    // A mirror may have only some versions.
+    const found = await tryRun('micromamba', ['search', ...from, 'nodejs=26'], LIMITS);
+    if (found.stdout.includes('No entries matching'))
+      throw new Unavailable('a conda-forge that has Node 26 for Windows');
     await run(
       'micromamba',
       ['create', '--yes', '--quiet', '--no-deps', '--prefix', prefix, ...from, 'nodejs=26'],

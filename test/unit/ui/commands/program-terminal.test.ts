@@ -7,10 +7,6 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { window } from 'vscode';
 import { ProgramTerminal } from '../../../../src/ui/drills/program-terminal';
 
-vi.mock('../../../../src/ui/drills/program-terminal', () => ({
-  withPythonEnvironment: async (env: object) => env,
-}));
-
 /** @returns reads what the terminal has shown so far */
 async function run(line: string, folder: string): Promise<() => string> {
   onTestFinished(() => void vi.unstubAllEnvs());

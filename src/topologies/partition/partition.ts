@@ -91,6 +91,8 @@ export function proposeHeal(app: Application, topology: TopologySnapshot): Propo
   });
   const shown = {
     doing: text('Healing the partition of {0}', topology.name),
+    // Announced, so that other windows judge what was discarded only once they know its backup.
+    effects: {},
     duringPartition: true,
     entry: { nodes: cut.map(({ id }) => id), gathers: [], ended },
   };

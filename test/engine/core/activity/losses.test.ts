@@ -237,7 +237,10 @@ onServers('redis:8.8', (image) => {
 
 test('a heal by another process is reported with its backup, in the header too', async () => {
   const { id, heir, ledger, report } = await splitBrain('sentinel', 'redis:8.0', ON_HOST);
-  await succeed('heal', id);
+  const isAnnounced = lab.see(id, 'the heal', 40_000, ({ activities }) =>
+    activities?.some(({ doing }) => render(doing).startsWith('Healing')),
+  );
+  await Promise.all([succeed('heal', id), isAnnounced]);
   const entry = await report();
   const [backup] = lab.monitor.store.saved.filter(({ topology }) => topology.id === id);
   onTestFinished(() => succeed('remove-backup', backup?.name ?? '').then(() => {}));

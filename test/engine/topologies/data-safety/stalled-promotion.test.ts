@@ -43,6 +43,9 @@ async function withChosenReplica(how: 'stop' | 'pause', { sentinels = ['s'], isB
   return project;
 }
 
+/** A node's name alone is refused while the containers of other tests are still being examined. */
+const replicaIn = (project: UserProject) => [project.of('b').name, project.name('b')];
+
 const start = (project: UserProject, ...names: string[]) =>
   startNodes(
     project.monitor,
@@ -73,7 +76,7 @@ test('a replica that was chosen while it was paused follows its master again', {
 }, async () => {
   const project = await withChosenReplica('pause');
   await start(project, 'a');
-  await succeed('unpause', project.name('b'));
+  await succeed('unpause', ...replicaIn(project));
   await expectFormerRoles(project);
 });
 
@@ -116,7 +119,7 @@ test('it stays down if that failover cannot be canceled', { tags: ['release'] },
 
 test('it is promoted without its master if the loss is accepted', { tags: ['release'] }, async () => {
   const project = await withChosenReplica('pause');
-  await succeed('unpause', project.name('b'), '--accept-loss');
+  await succeed('unpause', ...replicaIn(project), '--accept-loss');
   await project.says('s', 'INFO sentinel', new RegExp(`address=${await project.ip('b')}:`));
 });
 
@@ -124,11 +127,11 @@ testRows<['stop' | 'pause', string]>([['pause', 'unpause'], forRelease(['stop', 
   'a chosen replica that lacks writes comes back only after its master (%s, %s)',
   async (how, command) => {
     const project = await withChosenReplica(how, { isBehind: true });
-    const refused = await cli(command, project.name('b'));
+    const refused = await cli(command, ...replicaIn(project));
     expect(refused.stderr).toMatch(/-s has chosen .*-b for a failover/);
     expect(await project.docker('inspect', '-f', '{{.State.Status}}', project.name('b'))).not.toBe('running');
     await start(project, 'a');
-    await succeed(command, project.name('b'));
+    await succeed(command, ...replicaIn(project));
     await expectFormerRoles(project);
     expect(await project.cli('b', 'GET', 'late')).toBe('kept');
   },
@@ -140,7 +143,7 @@ test('a replica that lacks writes stays one, although the order of an abandoned 
   const project = await withChosenReplica('pause', { isBehind: true });
   await project.says('s', 'SENTINEL SET m failover-timeout 1', /OK/);
   await expect.poll(() => project.cli('s', 'SENTINEL', 'MASTER', 'm')).not.toContain('failover-state');
-  await succeed('unpause', project.name('b'));
+  await succeed('unpause', ...replicaIn(project));
   expect(await project.cli('b', 'INFO', 'replication')).toMatch(/role:slave.*slave_priority:0/s);
   await start(project, 'a');
   await expectFormerRoles(project);

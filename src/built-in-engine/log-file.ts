@@ -39,7 +39,7 @@ export async function sendLog(
       const { bytesRead, buffer } = await file.read({ position: at });
       at += bytesRead;
       if (bytesRead > 0) {
-        if (!to.write(frame('stdout', buffer.subarray(0, bytesRead)))) await drained(to);
+        if (!to.write(frame('stdout', buffer.subarray(0, bytesRead))) && !to.destroyed) await drained(to);
       } else if (last) break;
       else await sleep(LOOK_MS);
     }

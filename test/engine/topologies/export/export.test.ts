@@ -20,6 +20,7 @@ import { serverVersionOf } from '../../../../src/topologies/servers/inspect-imag
 import { newAuthority } from '../../../../src/topologies/tls/authority';
 import { checkTopology } from '../../../../src/topologies/verify/verify-topology';
 import { runProgram } from '../../../fixtures/client-programs';
+import { docker } from '../../../fixtures/docker-command';
 import { Fixture, work } from '../../../fixtures/fixture';
 import { forRelease, testRows } from '../../../fixtures/variants';
 import { installPackages } from '../../../lab/debian';
@@ -184,7 +185,7 @@ testRows<[Shape, string, Auth, Speech]>([
       expect(await proven(made, its ? { users: its } : secrets, authority)).toEqual([]);
     } finally {
       const names = [...made.nodes, ...(made.holder ? [made.holder] : [])].map((n) => n.name);
-      await run('docker', ['rm', '-f', '-v', ...names], { timeoutMs: 60_000 });
+      await docker('rm', '-f', '-v', ...names);
       await run('docker', ['volume', 'rm', '-f', ...names], { timeoutMs: 60_000 });
       await tryRun('docker', ['network', 'rm', made.name], { timeoutMs: 60_000 });
       rmSync(folder, { recursive: true });

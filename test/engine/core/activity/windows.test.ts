@@ -77,9 +77,9 @@ test('what windows write at the same time is kept, in one volume after the next 
   await see(later, topology, 'the last');
   expect(toldIn(later, topology).sort()).toEqual([...said, 'the last'].sort());
   await removeTopology(fixture.monitor, topology.id, work());
-  // A window that is writing about the removal just now takes its volume back.
+  // A window can begin to write about the removal at any moment, and then takes its volume back.
   await Promise.all([...windows].map((app) => app.sessions.main.flush()));
-  expect(await volumesOf(topology)).toEqual([]);
+  await expect.poll(() => volumesOf(topology), { timeout: 15_000 }).toEqual([]);
 });
 
 test('a write that is under way is awaited, and leaves no volume if its topology is removed meanwhile', async () => {

@@ -3,7 +3,7 @@ import { warnOf } from '../../core/model/failure';
 import { isPresent, isUp } from '../../core/model/node-presence';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, dataNodes, observedRole, viewsOf } from '../../core/model/topology';
+import { containerOf, dataNodes, observedRole, sentinelNodes, viewsOf } from '../../core/model/topology';
 import { rest } from '../../core/wait';
 import { isNeverElected } from '../failover/plan-failover';
 import { isServerTrouble, type Task } from '../nodes/node-handle';
@@ -34,10 +34,8 @@ export class SentinelGuard {
     private readonly task: Task,
     nodeIds: readonly string[],
   ) {
-    const { topology } = task;
-    this.isWatched =
-      nodeIds.length > 0 && topology.nodes.some((node) => node.intended === 'sentinel' && isUp(node));
-    this.#starting = dataNodes(topology).filter(
+    this.isWatched = nodeIds.length > 0 && sentinelNodes(task.topology).some(isUp);
+    this.#starting = dataNodes(task.topology).filter(
       (node) => this.isWatched && nodeIds.includes(node.id) && !isPresent(node),
     );
   }

@@ -6,7 +6,7 @@
 
 import { errorMessage } from '../../core/model/failure';
 import { sentinelViews } from '../../core/model/health/node-health';
-import { isPresent } from '../../core/model/node-presence';
+import { isPaused, isPresent } from '../../core/model/node-presence';
 import { LockLost, type OperationContext, refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -14,6 +14,7 @@ import { chosenIn, dataNodes, isAt, promotedIn, sentinelsMaster, viewsOf } from 
 import { waitWhile } from '../../core/wait';
 import { isBeforeChoice, isBeforePromotion, resetCommand } from '../failover/sentinel-reset';
 import { explained, isForeseen, type Remark, type Task } from '../nodes/node-handle';
+import { reportingWait } from '../nodes/wait';
 
 /** Whether a sentinel is in a failover that can go on only when a node comes back. */
 function isStalled(view: SentinelView, now: TopologySnapshot): boolean {
@@ -76,26 +77,27 @@ const ELECTION_MS = 12_000;
  * and after a reset the sentinel would know no other until that master is back.
  * @throws LossRefused, Failure, Cancelled
  */
-export async function refuseIfChosen(
-  { monitor, topology, operation }: Task,
-  replica: NodeSnapshot,
-): Promise<void> {
+export async function refuseIfChosen(task: Task, replica: NodeSnapshot): Promise<void> {
+  const { monitor, topology, operation } = task;
   let now = topology;
   const isChoosing = async (): Promise<boolean> => {
     now = await monitor.query(topology.id);
     return sentinelViews(now).some(({ view }) => isBeforeChoice(view.failoverState));
   };
-  await waitWhile(isChoosing, { timeoutMs: ELECTION_MS, everyMs: 100, signal: operation.signal });
+  await reportingWait(operation.step, text('Waiting for the sentinels to finish their failover'), () =>
+    waitWhile(isChoosing, { timeoutMs: ELECTION_MS, everyMs: 100, signal: operation.signal }),
+  );
   const isChosenIn = (view: SentinelView) =>
     chosenIn(view) && (promotedIn(view, now) ?? replica).id === replica.id;
-  const chooser = sentinelViews(now).find(({ view }) => isChosenIn(view));
-  if (!chooser) return;
-  const what = text(
-    '{0} has chosen {1} for a failover, and would promote it although it may lack writes of its master.',
-    chooser.node,
-    replica.name,
-  );
-  refuseLoss(operation, [what], text('Bring the master back first.'));
+  const risk = text('It would promote {0}, which may lack writes of its master.', replica.name);
+  for (const { node } of sentinelViews(now).filter(({ view }) => isChosenIn(view))) {
+    const chosen = text('{0} has chosen {1} for a failover.', node, replica.name);
+    refuseLoss(operation, [chosen, risk], text('Bring the master back first.'));
+  }
+  for (const { name } of now.nodes.filter((node) => node.intended === 'sentinel' && isPaused(node))) {
+    const unseen = text('{0} is paused, and may have chosen {1} for a failover.', name, replica.name);
+    refuseLoss(operation, [unseen, risk], text('Unpause {0} first.', name));
+  }
 }
 
 /** A reset makes a sentinel forget a paused replica, in whose socket the order to become master may still be waiting. */

@@ -137,6 +137,25 @@ testRows<['stop' | 'pause', string]>([['pause', 'unpause'], forRelease(['stop', 
   },
 );
 
+test('a replica that lacks writes stays down while a paused sentinel may have chosen it', {
+  tags: ['release'],
+}, async () => {
+  const project = await withChosenReplica('stop', { isBehind: true });
+  await project.docker('pause', project.name('s'));
+  // No node responds, so a new process learns only from the names which containers belong together.
+  const all = ['a', 'b', 's'].map((name) => project.name(name)).join();
+  const refused = await cli('start', all, project.name('b'));
+  expect(refused.stderr).toMatch(/-s is paused, and may have chosen .*-b.*Unpause/s);
+  await succeed('unpause', all, project.name('s'));
+  expect((await cli('start', ...replicaIn(project))).stderr).toMatch(/-s has chosen .*-b for a failover/);
+  await start(project, 'a');
+  const writing = project.cli('a', '-r', '100', '-i', '0.04', 'INCR', 'n');
+  await succeed('start', ...replicaIn(project));
+  expect((await writing).split('\n').at(-1)).toBe('100');
+  await expectFormerRoles(project);
+  expect(await project.cli('b', 'MGET', 'late', 'n')).toBe('kept\n100');
+});
+
 test('a replica that lacks writes stays one, although the order of an abandoned failover awaits it', {
   tags: ['release'],
 }, async () => {

@@ -212,7 +212,7 @@ test('a master and its replica are away', { tags: ['release'], timeout: 120_000 
     'passed: All running nodes respond',
     'failed: Every node reports cluster_state:ok …',
     'passed: All nodes agree about slot ownership …',
-    'failed: All 16384 slots are covered, and all config epochs differ …',
+    'failed: All 16384 slots are covered …',
   ]);
   expect(said.slice(5).sort()).toEqual(
     [2, 4].map((i) => `passed: Every replica is connected to ${at(i).name} …`),

@@ -32,7 +32,6 @@ import { detectionMs, knowsOpenSlots } from './succession';
 
 /** How long replicas may take to catch up while clients write, in ms: if the master comes back, and if one has to replace it. */
 const NEAR_MS = 2000;
-
 const SYNCED_MS = 20_000;
 
 /** The same while writes are paused. */
@@ -52,6 +51,8 @@ export class MasterGuard {
   #isPostponed = false;
   #plan: Plan = { steps: [], losses: [] };
   #last: LastState | undefined;
+  /** Its replication offset just before it saved. Its pings to replicas raise that even while writes are paused. */
+  #savedOffset: string | undefined;
 
   constructor(
     private readonly monitor: NodeControl,
@@ -119,6 +120,7 @@ export class MasterGuard {
     }
     await this.#refuseLossOfMemory(info, wasPaused);
     await this.#record(info);
+    if (this.#savedOffset) info = new Map(info).set('master_repl_offset', this.#savedOffset);
     const masters = this.#reader.shard.nodes.filter((one) => observedRole(one) === 'master');
     const rivals = masters.map(({ id }) => id).filter((id) => id !== this.node.id);
     if (this.#keepsData) this.#last = { info, wasPaused: false, complete: this.#nodesTo('trust'), rivals };
@@ -228,7 +230,8 @@ export class MasterGuard {
     });
   }
 
-  #save(): Promise<void> {
+  async #save(): Promise<void> {
+    this.#savedOffset = (await this.#server.info()).get('master_repl_offset');
     const saving = text('{0} is saving its data', this.node.name);
     return reportingWait(this.operation.step, saving, () => this.#server.save()).catch(
       failWith(text('{0} could not save its data', this.node.name)),

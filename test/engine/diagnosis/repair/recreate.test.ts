@@ -83,6 +83,9 @@ test('a fixed address: the one that it has, with its data though it saves nothin
   // It is saving already when it is to save, and takes its time (µs a key).
   const ask = (...args: string[]) => hand.cli('a', '-p', String(port), ...args);
   expect(await ask('CONFIG', 'SET', 'rdb-key-save-delay', '1000000')).toBe('OK');
+  // Right after the save, it pings its replica, so its replication offset is then beyond that of the snapshot.
+  expect(await ask('CONFIG', 'SET', 'hz', '1')).toBe('OK');
+  expect(await ask('CONFIG', 'SET', 'repl-ping-replica-period', '1')).toBe('OK');
   await ask('BGSAVE');
   await repairer.repair(hand.of('a').id, { kind: 'fixAddress', nodes: [hand.node('a').id] });
   expect(await inspect('a', '{{.Id}}')).not.toBe(before);

@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { peersOf } from '../../../../src/core/model/cluster-facts';
 import { currentStep, STEPS, type StepId } from '../../../../src/core/model/exercise-steps';
 import { existing } from '../../../../src/core/model/failure';
+import { slotsInBoth } from '../../../../src/core/model/slot-ranges';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
 import { observedRole } from '../../../../src/core/model/topology';
@@ -149,6 +151,18 @@ class Attempt {
   }
 }
 
+/** A node that has heard of only some of the slots in a DELSLOTSRANGE forgets none, so a student would name just those. */
+async function forgetKnownSlots(you: Student, refused: string): Promise<void> {
+  const index = Number(refused[0]);
+  const named = [...refused.matchAll(/ (\d+) (\d+)/g)].map(
+    ([, first, last]) => [Number(first), Number(last)] as const,
+  );
+  const node = existing((await you.look()).nodes[index]);
+  const known = peersOf(node).flatMap(({ slots }) => slotsInBoth(slots, named));
+  if (known.length === 0) return;
+  expect((await you.make(`${index} CLUSTER DELSLOTSRANGE ${known.flat().join(' ')}`))?.reply).toEqual(['OK']);
+}
+
 /** Each step's commands must be accepted, and tick it. @param master the node that was the master in the end */
 async function replay(you: Student, solution: readonly string[][], master: number): Promise<void> {
   const steps = STEPS[you.now.shape];
@@ -170,6 +184,7 @@ async function replay(you: Student, solution: readonly string[][], master: numbe
       }
       // A refused write is shown as a proof, and a node need not forget slots of which it has never heard.
       if (entry?.state === 'failed') expect(`${entry.reply}`, move).toMatch(/READONLY|already unassigned/);
+      if (entry?.state === 'failed' && /DELSLOTSRANGE/.test(move)) await forgetKnownSlots(you, move);
     }
     await you.reach(i + 1);
     // The sentinels may choose the other replica.

@@ -33,7 +33,6 @@ import { detectionMs, knowsOpenSlots } from './succession';
 /** How long replicas may take to catch up while clients write, in ms: if the master comes back, and if one has to replace it. */
 const NEAR_MS = 2000;
 const SYNCED_MS = 20_000;
-
 /** The same while writes are paused. */
 const CAUGHT_UP_MS = 1000;
 
@@ -120,7 +119,8 @@ export class MasterGuard {
     }
     await this.#refuseLossOfMemory(info, wasPaused);
     await this.#record(info);
-    if (this.#savedOffset) info = new Map(info).set('master_repl_offset', this.#savedOffset);
+    if (this.#savedOffset && info.get('rdb_changes_since_last_save') === '0')
+      info = new Map(info).set('master_repl_offset', this.#savedOffset);
     const masters = this.#reader.shard.nodes.filter((one) => observedRole(one) === 'master');
     const rivals = masters.map(({ id }) => id).filter((id) => id !== this.node.id);
     if (this.#keepsData) this.#last = { info, wasPaused: false, complete: this.#nodesTo('trust'), rivals };

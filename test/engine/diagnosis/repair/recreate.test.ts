@@ -1,6 +1,7 @@
 // @module-tag docker
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { observedRole } from '../../../../src/core/model/topology';
+import { QuietServer } from '../../../../src/topologies/start-stop/quiet-server';
 import { ByHand, ports } from '../../../fixtures/by-hand';
 import { Repairer } from '../../../fixtures/repairer';
 
@@ -131,4 +132,22 @@ test('when the new container cannot be started, the old one is back under its na
   expect(await config('GET', 'maxmemory')).toContain('70000000');
   expect(await leftovers()).toBe('');
   await well();
+}, 60_000);
+
+test('a write that gets past the pause after the last save is reported as missing', async () => {
+  const ask = (...args: string[]) => hand.cli('a', '-p', String(port), ...args);
+  let acknowledged = 0;
+  // A client that runs by itself would hit the moment after the save only by chance.
+  const { save } = QuietServer.prototype;
+  const saves = vi.spyOn(QuietServer.prototype, 'save').mockImplementation(async function (
+    this: QuietServer,
+  ) {
+    await save.call(this);
+    await ask('CLIENT', 'UNPAUSE');
+    acknowledged = Number(await ask('INCR', 'unpaused'));
+  });
+  onTestFinished(() => saves.mockRestore());
+  const repair = { kind: 'recreateWithVolume', nodes: [hand.node('a').id] } as const;
+  await expect(repairer.repair(hand.of('a').id, repair)).rejects.toThrow(/did not load all of its data/);
+  expect(Number(await ask('GET', 'unpaused'))).toBe(acknowledged - 1);
 }, 60_000);

@@ -11,7 +11,12 @@ const CONTEXT = 'laptop';
 /** An engine on which nothing else runs, so that pictures show what they are of; a Docker context gives it a name. */
 export default async function ownEngine(): Promise<() => Promise<void>> {
   const engine = await SecondDockerd.make();
-  for (const image of ['redis:8.8', 'redis:8.0']) await copyImage(image, engine.host);
+  try {
+    for (const image of ['redis:8.8', 'redis:8.0']) await copyImage(image, engine.host);
+  } catch (error) {
+    await engine.dispose();
+    throw error;
+  }
   const folder = mkdtempSync(join(tmpdir(), 'pictures-docker-'));
   const meta = join(folder, 'contexts', 'meta', createHash('sha256').update(CONTEXT).digest('hex'));
   mkdirSync(meta, { recursive: true });

@@ -33,4 +33,6 @@ export interface Backup {
   /** When it was taken, ms since 1970 on the clock of the machine that took it. */
   readonly at: number;
   readonly shards: readonly BackupShard[];
+  /** How many shards of its cluster served slots then. Undefined for other shapes, and if it was not recorded. */
+  readonly clusterShards?: number | undefined;
 }

@@ -34,7 +34,8 @@ export function readBackupLabel(labels: Readonly<Record<string, string>>): Backu
   if (!isOrigin(topology) || !isShape(shape)) return undefined;
   if (!Array.isArray(shards) || shards.length === 0 || !shards.every(isShard)) return undefined;
   const spec = readSpec(JSON.stringify(record.spec), shape);
-  return { id, name, topology, shape, spec, server, at, shards };
+  const clusterShards = isNumber(record.clusterShards) ? record.clusterShards : undefined;
+  return { id, name, topology, shape, spec, server, at, shards, clusterShards };
 }
 
 const isOrigin = objectWith<Backup['topology']>({ id: isString, name: isString });

@@ -11,6 +11,7 @@ import {
   removeVolume,
 } from '../../core/docker/volumes/volumes';
 import type { Backup, BackupShard } from '../../core/model/backup';
+import { peersOf } from '../../core/model/cluster-facts';
 import {
   causedBy,
   errorMessage,
@@ -157,8 +158,13 @@ function describe(
   const server = answer?.kind === 'data' ? `${answer.server.product} ${answer.server.version}` : '';
   const { id, name, shape } = topology;
   const spec = topology.spec && intendedSpec(topology);
-  return { ...about, topology: { id, name }, shape, spec, server };
+  const clusterShards = Math.max(0, ...topology.nodes.map(countSlotOwners)) || undefined;
+  return { ...about, topology: { id, name }, shape, spec, server, clusterShards };
 }
+
+/** A node's own view also counts the masters that are down, and counts a replaced master and its successor once. */
+const countSlotOwners = (node: NodeSnapshot): number =>
+  peersOf(node).filter(({ slots }) => slots.length > 0).length;
 
 /**
  * Makes the masters snapshot their data at the same moment, and copies the files into a new volume.

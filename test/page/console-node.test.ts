@@ -3,7 +3,10 @@ import type { PageSnapshot } from '../../src/protocol';
 import { type Opened, pages } from './open-page';
 import { answerConsole, card, consoleCalls, shape } from './parts';
 import { cluster } from './snapshots/cluster';
+import { clusterSplitBrain, splitBrain } from './snapshots/partition';
+import { withNode } from './snapshots/replication';
 import { clusterAfterFailover, withoutSentinels, withRoles } from './snapshots/roles';
+import { stopped, unreachable } from './snapshots/states';
 
 const { open } = pages();
 
@@ -48,6 +51,33 @@ test('in a cluster, it follows the master of its shard', async () => {
   await o.show(clusterAfterFailover());
   expect(await prompt(o)).toBe('7001');
   await o.close();
+});
+
+test('it stays on a master that is cut off and replaced, until that becomes a replica or stops', async () => {
+  for (const ending of [withRoles(1, 'master', 1), withNode(splitBrain(), 'sessions-6379', stopped)]) {
+    const o = await openConsole(HEALTHY);
+    await o.show(splitBrain());
+    await o.show(withNode(splitBrain(), 'sessions-6379', unreachable()));
+    await o.show(splitBrain());
+    await enter(o, 'set a 1');
+    expect(await consoleCalls(o, 'run')).toMatchObject([{ call: { node: 'sessions/sessions-6379' } }]);
+    await answerConsole(o, 'run', true);
+    await o.show(ending);
+    expect(await prompt(o)).toBe('6380');
+    await o.close();
+  }
+});
+
+test('a console that is first opened during a split brain is on the old master too', async () => {
+  for (const [snapshot, port] of [
+    [splitBrain(), '6379'],
+    [clusterSplitBrain(), '7000'],
+  ] as const) {
+    const o = await openConsole(snapshot);
+    await o.show(snapshot);
+    expect(await prompt(o)).toBe(port);
+    await o.close();
+  }
 });
 
 test('it stays on a node that the user has picked, also in a page that is made anew', async () => {

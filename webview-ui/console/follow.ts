@@ -1,8 +1,10 @@
 import { isBeingWired } from '../../src/core/model/exercise-steps';
+import { splitOf, successorOf } from '../../src/core/model/health/sides';
 import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
 import {
   hasContainer,
   membersOf,
+  observedRole,
   rightfulMaster,
   type TopologyStructure,
   topologyStructure,
@@ -10,7 +12,14 @@ import {
 import type { ViewState } from '../state/view-state';
 import type { ConsoleModel } from './model';
 
-/** The node of an open console: the one that the user has picked, or else the master. */
+/** Whether a node runs during a partition, and has not said that it is a replica. One late reply must not move the console. */
+const mayStillBeMaster = (node: NodeSnapshot, { partition }: TopologySnapshot): boolean =>
+  partition !== undefined && node.container?.state === 'running' && observedRole(node) !== 'replica';
+
+/**
+ * The node of an open console: the one that the user has picked, or else the master. In a split brain, that is the old one,
+ * as for any client that has not heard of the failover.
+ */
 export function consoleNodeOf(
   { consoleNode, isConsoleNodePicked }: ViewState,
   snapshot: TopologySnapshot,
@@ -22,7 +31,8 @@ export function consoleNodeOf(
   const shard = shards.find((one) => (present ? membersOf(one).includes(present) : one.master));
   const wanted = snapshot.shape === 'cluster' ? shard?.master : rightfulMaster(snapshot);
   const master = choices.find((node) => node === wanted);
-  if (!present) return master ?? choices[0];
+  if (!present) return choices.find((node) => successorOf(node, splitOf(snapshot))) ?? master ?? choices[0];
+  if (mayStillBeMaster(present, snapshot)) return present;
   // A learner who has just made this node a replica wants to look at it next.
   if (!master || isConsoleNodePicked || isBeingWired(snapshot)) return present;
   return model.canMove(present, master) ? master : present;

@@ -1,13 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { selfPeer } from '../../src/core/model/cluster-facts';
+import type { DataAnswer } from '../../src/core/model/snapshot';
 import { text } from '../../src/core/model/text';
 import { type ConsoleEntry, warning } from '../../src/learn/console/entry';
+import type { PageSnapshot } from '../../src/protocol';
 import { HANDOUT } from '../lab/handout';
 import { loadAxe, violations } from './axe';
 import { type Opened, pages } from './open-page';
 import { answerConsole as answer, consoleCalls as callsOf } from './parts';
 import { cluster } from './snapshots/cluster';
+import { withNode } from './snapshots/replication';
 import { sentinel } from './snapshots/sentinel';
 
 const { open } = pages();
@@ -366,3 +369,42 @@ test(
     await o.close();
   },
 );
+
+const withAnswer = (change: (answer: DataAnswer) => DataAnswer): PageSnapshot =>
+  withNode(cluster(), 'orders-7000', (node) => ({ ...node, answer: change(node.answer as DataAnswer) }));
+
+test('no card says that it has a key after a resynchronization, a restart, a slot move or a restore', async () => {
+  const o = await open({ kept: { isConsoleOpen: true } });
+  const restoring = { doing: text('{0}', 'Restoring'), effects: { loads: ['orders/orders-7000'] }, since: 0 };
+  const changes = {
+    resynchronization: withAnswer((now) => ({
+      ...now,
+      replication: { ...now.replication, replicationId: 'other' },
+    })),
+    restart: withAnswer((now) => ({ ...now, server: { ...now.server, runId: 'other' } })),
+    move: cluster({
+      slots: [
+        [[10, 5460]],
+        [
+          [0, 9],
+          [5461, 10922],
+        ],
+        [[10923, 16383]],
+      ],
+    }),
+    restore: { ...cluster(), activities: [restoring] },
+  };
+  const path = { key: 'a', slot: 5, stops: [{ node: 'orders-7000', seen: 'stored' }] } as const;
+  const marks = () => o.page.locator('.key-mark').allTextContents();
+  for (const [what, changed] of Object.entries(changes)) {
+    await o.show(cluster());
+    await play(o, `SET a ${what}`, { reply: ['OK'], path });
+    await o.show(withAnswer((now) => ({ ...now, server: { ...now.server, keys: 7 } })));
+    expect(await marks(), what).toEqual(['1has the key']);
+    await o.show(changed);
+    expect(await marks(), what).toEqual([]);
+    await o.show(cluster());
+    expect(await marks(), what).toEqual([]);
+  }
+  await o.close();
+});

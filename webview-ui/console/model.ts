@@ -12,6 +12,7 @@ import type { CallResult, ConsoleCall } from '../../src/protocol';
 import { t } from '../l10n';
 import { memo } from '../rendering/memo';
 import type { KeptConsole } from './kept';
+import { isPathOutdated } from './outdated-path';
 import type { Surroundings } from './pasted-text';
 import { Pasting } from './pasting';
 import { NodeQueues, type Outcome, type QueuedLine } from './queues';
@@ -52,6 +53,8 @@ export class ConsoleModel {
   });
   readonly queues = new NodeQueues((node, line) => this.send(node, line));
   private place: { readonly current: NodeSnapshot; readonly topology: TopologySnapshot } | undefined;
+  /** The topology when the way of the latest key became known. */
+  private topologyAtLatest: TopologySnapshot | undefined;
   /** Whether the draft has pasted lines, which are reviewed before they run. */
   private isPasted = false;
   /** The draft that a proposed command has displaced. */
@@ -94,6 +97,14 @@ export class ConsoleModel {
     this.place = { current, topology };
   }
 
+  /** Called before the diagram is drawn. Drops the marks of a key that a node may have discarded. */
+  checkMarks(topology: TopologySnapshot): void {
+    const path = this.latest?.path;
+    if (!path) return;
+    this.topologyAtLatest ??= topology;
+    if (isPathOutdated(path, this.topologyAtLatest, topology)) this.latest = undefined;
+  }
+
   isRunning({ name }: NodeSnapshot): boolean {
     return this.entries.some(({ node, state, stream }) => node === name && state === 'running' && !stream);
   }
@@ -126,6 +137,7 @@ export class ConsoleModel {
     for (const entry of entries) {
       if (entry.state === 'running') this.witnessed.add(entry.id);
       if ((entry.state === 'running' && !entry.stream) || entry.id === this.latest?.id) this.latest = entry;
+      if (entry === this.latest && !entry.path) this.topologyAtLatest = undefined;
       if (entry === this.latest && entry.path) setTimeout(() => this.unmark(entry), MARKED_MS);
       if (this.witnessed.has(entry.id))
         this.onProgress(

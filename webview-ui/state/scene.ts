@@ -197,6 +197,7 @@ export function makeScene(
     trouble ? UNKNOWN : healthWithFindings(node.id, shownNodeHealth(node, observed), findings);
   const health = new Map(observed.nodes.map((n) => [n.id, healthOf(n)]));
   const selected = sidePanel.kind === 'node' ? snapshot.nodes.find((n) => n.id === sidePanel.id) : undefined;
+  model.checkMarks(snapshot);
   const hasConsole = !isReadOnly(snapshot) && snapshot.state === 'complete';
   const showsConsole = hasConsole && (isConsoleOpen ?? snapshot.exercise);
   return {

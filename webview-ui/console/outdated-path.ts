@@ -1,0 +1,27 @@
+import { ownSlots } from '../../src/core/model/cluster-facts';
+import { includesSlot } from '../../src/core/model/slot-ranges';
+import type { NodeSnapshot, TopologySnapshot } from '../../src/core/model/snapshot';
+import type { KeyPath } from '../../src/learn/console/entry';
+
+/** Differs once a node has restarted, taken another master's data, or gained or lost the slot. Undefined without a reply. */
+function dataSourceOf(node: NodeSnapshot, { slot }: KeyPath): string | undefined {
+  const { answer } = node;
+  if (answer.kind !== 'data') return undefined;
+  const hasSlot = slot !== undefined && includesSlot(ownSlots(node), slot);
+  return [answer.server.runId, answer.replication.replicationId, hasSlot].join(' ');
+}
+
+/**
+ * Whether the nodes on the way of a key may no longer have what they had after the command.
+ * @param before the topology when that way became known
+ */
+export function isPathOutdated(path: KeyPath, before: TopologySnapshot, now: TopologySnapshot): boolean {
+  if (now.activities?.some(({ effects, endedAt }) => effects.loads && endedAt === undefined)) return true;
+  return path.stops.some((stop) => {
+    const [was, is] = [before, now].map(({ nodes }) => {
+      const node = nodes.find(({ name }) => name === stop.node);
+      return node && dataSourceOf(node, path);
+    });
+    return is !== undefined && is !== was;
+  });
+}

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { filedAt, type TimelineEntry } from '../../core/activity/entry';
 import { debugOf, warnOf } from '../../core/model/failure';
 import type { ListedClient } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
@@ -40,6 +41,18 @@ const QUIT_MS = 10_000;
 
 const isOver = ({ goneAt, hasQuit }: ConnectedProgram, now: number): boolean =>
   goneAt !== undefined && now - goneAt > (hasQuit ? QUIT_MS : REMEMBERED_MS);
+
+/** Whether a drill has started a program, and has stopped it at its end. Its report says how that program fared. */
+const wasStoppedByDrill = (program: ConnectedProgram, entry: TimelineEntry): boolean =>
+  program.goneAt !== undefined &&
+  entry.drill !== undefined &&
+  program.goneAt >= entry.drill.at &&
+  program.goneAt <= filedAt(entry) + AFFECTED_MS &&
+  // Servers see the proxy's address in place of the program's.
+  (entry.drill.programs ?? []).some(
+    (one) =>
+      one.stillRunning && mayBeSameProgram({ ...one, host: program.host, user: program.user }, program),
+  );
 
 /** @throws Failure, NoRoute, NoReply, ServerError */
 async function listPrograms(
@@ -136,10 +149,14 @@ export class ProgramList {
   #joinedAt = new Map<string, number>();
   #stale = false;
 
-  /** @param onListed called when a node has listed its clients, so that {@link update} has something new */
+  /**
+   * @param onListed called when a node has listed its clients, so that {@link update} has something new
+   * @param activity the latest entries of the topology, which include the drills of other processes
+   */
   constructor(
     private readonly monitor: Monitor,
     private onListed: (() => void) | undefined,
+    private readonly activity: () => readonly TimelineEntry[] = () => [],
   ) {}
 
   /** The programs as of the last {@link update}; the same array until they change. */
@@ -168,7 +185,7 @@ export class ProgramList {
     if (now - this.#failedAt > AFFECTED_MS) this.#affected.clear();
     if (failed.length > 0) this.#failedAt = now;
     for (const program of groupByProgram(failed)) this.#affected.add(programKey(program));
-    if (failed.length > 0 || this.#stale || this.#programs.some((one) => isOver(one, now)))
+    if (failed.length > 0 || this.#stale || this.#programs.some((one) => this.#isForgotten(one, now)))
       this.#regroup(now);
   }
 
@@ -196,12 +213,17 @@ export class ProgramList {
     this.onListed?.();
   }
 
+  #isForgotten(program: ConnectedProgram, now: number): boolean {
+    if (program.goneAt === undefined) return false;
+    return isOver(program, now) || this.activity().some((entry) => wasStoppedByDrill(program, entry));
+  }
+
   #regroup(now: number): void {
     this.#stale = false;
     const byKey = new Map<string, ConnectedProgram>();
     for (const program of this.#programs) {
       const goneAt = program.goneAt ?? (now - this.#failedAt <= AFFECTED_MS ? now : undefined);
-      if (goneAt === undefined || isOver(program, now)) continue;
+      if (goneAt === undefined || this.#isForgotten({ ...program, goneAt }, now)) continue;
       const hasQuit = program.goneAt === undefined && !this.#affected.has(programKey(program));
       byKey.set(programKey(program), { ...program, connections: {}, goneAt, ...(hasQuit && { hasQuit }) });
     }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import * as vscode from 'vscode';
 import { l10n } from 'vscode';
 import { pageHtml } from '../../../../webview-ui/shell';
+import { MAX_ENTRIES } from '../../../core/activity/timeline';
 import { Cancelled, errorMessage } from '../../../core/model/failure';
 import type { Log } from '../../../core/model/log';
 import { shownStart } from '../../../core/model/observed/next-start';
@@ -90,7 +91,11 @@ export class Panel implements vscode.Disposable {
     this.#options = options;
     // In English, there is no bundle of translations.
     this.#feed = new PageFeed(() => l10n.bundle ?? {}, options.records);
-    this.#programs = new ProgramList(options.monitor, () => this.#soon());
+    this.#programs = new ProgramList(
+      options.monitor,
+      () => this.#soon(),
+      () => options.records.timeline.latest(topologyId, MAX_ENTRIES),
+    );
     this.#access = new ClientAccessWatch(options.monitor, () => this.#soon());
     this.#drill = new ShownDrill(options.monitor.store, topologyId);
     this.#logRefusal = refusalLog(options.log, options.monitor.now);

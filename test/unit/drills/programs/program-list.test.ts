@@ -1,5 +1,6 @@
 import { setImmediate as answered } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
+import type { TimelineEntry } from '../../../../src/core/activity/entry';
 import { silentLog } from '../../../../src/core/model/log';
 import type { Answer } from '../../../../src/core/model/snapshot';
 import { ProgramList } from '../../../../src/drills/programs/connected-programs';
@@ -8,7 +9,7 @@ import { master, observed, topology } from '../../../fixtures/offline/observed';
 const DOWN: Answer = { kind: 'unreachable', since: 0, reason: 'refused', cause: 'ECONNREFUSED' };
 
 /** One node, polled once a second, with a connection for each name. */
-function setUp() {
+function setUp(activity: readonly TimelineEntry[] = []) {
   let now = 0;
   let names: readonly string[] = [];
   const run = vi.fn(async () =>
@@ -17,6 +18,7 @@ function setUp() {
   const list = new ProgramList(
     { connectionTo: async () => ({ run }) as never, log: silentLog, now: () => now },
     () => {},
+    () => activity,
   );
   const answerOf = (runId: string): Answer => {
     const usual = master() as Extract<Answer, { kind: 'data' }>;
@@ -75,6 +77,24 @@ test('a program that has come back and is then ended is not missing, and soon le
   await after(3, ['shop'], 'second');
   expect(await after(3, [], 'second')).toEqual([['shop', 'quit']]);
   expect(await after(11, [], 'second')).toEqual([]);
+});
+
+test('a program that a drill has stopped is not missing, unless it fails again later', async () => {
+  const activity: TimelineEntry[] = [];
+  const { after } = setUp(activity);
+  await after(3, ['crashed', 'other', 'shop']);
+  await after(1, 'down');
+  const programs = [
+    { name: 'shop', library: '', user: '', host: '127.0.0.1', stillRunning: 'node shop.js' },
+    { name: 'crashed', library: '', user: '', host: '127.0.0.1', hasExited: true },
+  ];
+  activity.push({ at: 3000, resultAt: 6000, drill: { at: 3500, programs } } as never);
+  expect(await after(3, [], 'second')).toEqual([
+    ['crashed', 4000],
+    ['other', 4000],
+  ]);
+  await after(30, ['crashed', 'other', 'shop'], 'second');
+  expect(await after(1, 'down')).toContainEqual(['shop', 38_000]);
 });
 
 test('a restart between two polls counts as a failure', async () => {

@@ -1,9 +1,10 @@
 import type { TimelineEntry } from '../src/core/activity/entry';
+import { splitOf } from '../src/core/model/health/sides';
 import { membersOf } from '../src/core/model/topology';
 import { clock, duration, localize, number, t } from './l10n';
 import { type Child, el, svg, type VNode } from './rendering/elements';
 import { memo, memoEach } from './rendering/memo';
-import { OWNERS } from './slots/tints';
+import { OWNERS, shardTints } from './slots/tints';
 import type { LagHistory } from './state/history';
 import type { Scene } from './state/scene';
 import { heading } from './widgets/controls';
@@ -150,21 +151,28 @@ const percentOf = (share: number): string => `${(share * 100).toFixed(2)}%`;
 /**
  * Commands executed by masters, per shard. Memoized, because the header draws the same data, and clicks render it again.
  */
-const layersOf = ({ structure, history, asOf }: Scene, span: Span): readonly Layer[] =>
+const layersOf = (scene: Scene, span: Span): readonly Layer[] =>
   (span === OUTAGE_MS ? lastSeconds : lastMinutes)(
-    JSON.stringify(structure.shards.map((shard) => membersOf(shard).map(({ id }) => id))),
-    history,
-    lastPointAt(asOf, span),
+    JSON.stringify(tintedNodes(scene)),
+    scene.history,
+    lastPointAt(scene.asOf, span),
     span,
   );
+
+type TintedNodes = readonly [tint: number, nodeIds: readonly string[]];
+
+function tintedNodes({ structure: { shards }, snapshot }: Scene): TintedNodes[] {
+  const tints = shardTints(shards, splitOf(snapshot));
+  return shards.map((shard, i) => [tints[i] ?? i, membersOf(shard).map(({ id }) => id)]);
+}
 
 const lastMinutes = memo(layers);
 const lastSeconds = memo(layers);
 
-/** @param shards each shard's node ids as JSON, which stays the same while the nodes' answers change */
+/** @param shards each shard's color and node ids as JSON, which stays the same while the nodes' answers change */
 function layers(shards: string, history: LagHistory, end: number, span: Span): readonly Layer[] {
-  const all = (JSON.parse(shards) as string[][]).map((nodeIds, i) => ({
-    tint: OWNERS[i % OWNERS.length] ?? '',
+  const all = (JSON.parse(shards) as TintedNodes[]).map(([tint, nodeIds]) => ({
+    tint: OWNERS[tint % OWNERS.length] ?? '',
     values: commandsOf(nodeIds, history, end, span),
   }));
   const [first] = all;

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { loadAxe, violations } from './axe';
 import { type Opened, pages } from './open-page';
 import { button, calls, header, headerWords, node, shape } from './parts';
-import { clusterSplitBrain, splitBrain } from './snapshots/partition';
+import { cluster } from './snapshots/cluster';
+import { clusterSplitBrain, majorityCutOff, splitBrain } from './snapshots/partition';
 import { THEMES } from './themes';
 
 const { open } = pages();
@@ -42,6 +43,36 @@ test('the sides of a cluster dispute the same slots, and each counts the masters
     'no majority (1 of the 3 masters that it knows)',
     'a majority (3 of the 3 masters that it knows)',
   ]);
+  await o.close();
+});
+
+test('the nodes that the user chose are cut off, even as the larger side, and their majority names why it is down', async () => {
+  const o = await open();
+  await o.show(majorityCutOff());
+  expect(await side(o, 'Cut off').locator('.node').count()).toBe(4);
+  expect((await side(o, 'Cut off').locator('dd').allTextContents()).slice(2)).toEqual([
+    'a majority (2 of the 3 masters that it knows)',
+    'no replica has taken over the slots of orders-7004, and cluster-require-full-coverage is yes',
+  ]);
+  expect(await side(o, 'The other nodes').locator('dd').last().textContent()).toMatch(/^no majority/);
+  await o.close();
+});
+
+test('each node keeps the color of its shard when that gets a second master', async () => {
+  const o = await open();
+  const colors = async () =>
+    (
+      await shape(o)
+        .locator('.shard [data-node]')
+        .evaluateAll((all) =>
+          all.map((one) => `${one.dataset.node} ${/\bo\d/.exec(one.closest('.shard')?.className ?? '')}`),
+        )
+    ).sort();
+  await o.show(cluster());
+  const before = await colors();
+  expect(before).toContain('orders/orders-7005 o2');
+  await o.show(clusterSplitBrain());
+  expect(await colors()).toEqual(before);
   await o.close();
 });
 

@@ -29,6 +29,7 @@ import {
   cutOffReplica,
   cutOffSentinel,
   largePartition,
+  majorityCutOff,
   splitBrain,
 } from './snapshots/partition';
 import { copying, replication, withNode } from './snapshots/replication';
@@ -98,6 +99,7 @@ const STATES: Readonly<Record<string, State>> = {
   'cluster-split-brain': { snapshot: clusterSplitBrain },
   'partitioned-replica': { snapshot: cutOffReplica, pollTopology: showFindings },
   'partitioned-sentinel': { snapshot: cutOffSentinel },
+  'majority-cut-off': { snapshot: majorityCutOff },
   'large-partition': { snapshot: largePartition },
   cluster: { snapshot: cluster },
   programs: { snapshot: cluster, pollTopology: (o) => o.send({ kind: 'programs', programs: connected }) },

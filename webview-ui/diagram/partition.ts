@@ -1,11 +1,17 @@
 import { describeWrites } from '../../src/core/model/format';
-import { namesOn, type Side, type Split, successorOf } from '../../src/core/model/health/sides';
+import {
+  describeUncoveredSlots,
+  namesOn,
+  type Side,
+  type Split,
+  successorOf,
+} from '../../src/core/model/health/sides';
 import { isMajority } from '../../src/core/model/sizes';
 import type { NodeSnapshot } from '../../src/core/model/snapshot';
 import { membersOf, type Shard } from '../../src/core/model/topology';
 import { localize, t } from '../l10n';
 import { type Child, el, type VNode } from '../rendering/elements';
-import { tintClass } from '../slots/tints';
+import { shardTints, tintClass } from '../slots/tints';
 import type { Scene } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
 import { withWholeNames } from '../widgets/whole-names';
@@ -18,25 +24,26 @@ const MAX_SHARDS = 6;
 
 /** The two sides of a partition, each with what it believes and its nodes, and the line between them. */
 export function partitionDiagram(split: Split, scene: Scene): VNode {
-  const [few, many] = split.sides;
+  const [cutOff, rest] = split.sides;
   return el(
     'div',
     { key: 'partition', class: 'partition' },
-    side('few', t('Cut off'), few, split, scene),
+    side('cut-off', t('Cut off'), cutOff, split, scene),
     el('p', { class: 'cut-line' }, t('Only clients cross this line')),
-    side('many', t('The other nodes'), many, split, scene),
+    side('rest', t('The other nodes'), rest, split, scene),
   );
 }
 
 function side(key: string, title: string, of: Side, split: Split, scene: Scene): VNode {
   const { snapshot, structure } = scene;
   const isHere = (node: NodeSnapshot | undefined): boolean => of.nodes.some((one) => one === node);
+  const tints = shardTints(structure.shards, split);
   const shards = structure.shards
     .map((shard, i): Shard & { readonly tint: string } => ({
       key: shard.key,
       master: isHere(shard.master) ? shard.master : undefined,
       replicas: shard.replicas.filter(isHere),
-      tint: tintClass(snapshot.shape === 'cluster' ? i : 0),
+      tint: tintClass(snapshot.shape === 'cluster' ? (tints[i] ?? i) : 0),
     }))
     .filter((shard) => membersOf(shard).length > 0);
   // A master on the other side is not down.
@@ -72,7 +79,9 @@ function side(key: string, title: string, of: Side, split: Split, scene: Scene):
 
 const namesOf = (nodes: readonly NodeSnapshot[]): string => localize(namesOn(nodes)) || t('none');
 
-function beliefs({ masters, down, votes }: Side, { rivals }: Split, { snapshot }: Scene): VNode {
+function beliefs(of: Side, { rivals }: Split, { snapshot }: Scene): VNode {
+  const { masters, down, votes } = of;
+  const uncovered = describeUncoveredSlots(of);
   const isCluster = snapshot.shape === 'cluster';
   const row = (label: string, words: string, kind?: string): Child[] => [
     el('dt', {}, label),
@@ -98,6 +107,7 @@ function beliefs({ masters, down, votes }: Side, { rivals }: Split, { snapshot }
           isMajority(votes.here, votes.all) ? t('a majority ({0})', count) : t('no majority ({0})', count),
         )
       : []),
+    ...(uncovered ? row(t('Cluster down'), localize(uncovered)) : []),
   );
 }
 

@@ -1,8 +1,20 @@
+import type { Split } from '../../src/core/model/health/sides';
+import type { Shard } from '../../src/core/model/topology';
+
 /** Colors of slot owners. None is green, yellow or red, which indicate a state. */
 export const OWNERS = ['var(--o0)', 'var(--o1)', 'var(--o2)', 'var(--o3)', 'var(--o4)', 'var(--o5)'] as const;
 
 /** The class that sets `--o` to a shard's color. A shard keeps its color when its master changes. */
 export const tintClass = (shard: number): string => `o${shard % OWNERS.length}`;
+
+/** The number of each shard's color. The two halves of a shard with two masters share one, so that the later shards keep theirs. */
+export function shardTints(shards: readonly Shard[], split: Split | undefined): number[] {
+  const rivalsOf = (shard: Shard): object =>
+    split?.rivals.find(({ masters }) => masters.some(({ id }) => id === shard.master?.id)) ?? shard;
+  const wholes = shards.map(rivalsOf);
+  const distinct = [...new Set(wholes)];
+  return wholes.map((whole) => distinct.indexOf(whole));
+}
 
 export interface Palette {
   readonly tint: (shard: number) => string;

@@ -36,7 +36,8 @@ export function plainTopology(
 }
 
 function plainPartition(split: Split) {
-  const sides = split.sides.map(({ nodes, masters, down }) => ({
+  const smallerFirst = split.sides.toSorted((a, b) => a.nodes.length - b.nodes.length);
+  const sides = smallerFirst.map(({ nodes, masters, down }) => ({
     nodeIds: idsOf(nodes),
     masterIds: idsOf(masters),
     downIds: idsOf(down),

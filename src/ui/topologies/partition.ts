@@ -11,13 +11,14 @@ import { t } from '../core/localize';
 
 /** Cuts the chosen nodes off from the others, and opens the dashboard, which shows the two sides. */
 export const partitionCommand: Command = async (from, args) => {
-  const which = text('Select a node to partition from the others');
+  const which = text('Select the nodes to cut off from the others');
   // The plan gives the reason if a node that was clicked or selected does not qualify.
   const { context, chosen } = await pickNodes(
     from,
     args,
     which,
     ({ node, topology }) => args.length > 0 || canPartition(node, topology),
+    { canPickMany: true },
   );
   const { id } = chosen[0].topology;
   if (chosen.some(({ topology }) => topology.id !== id))
@@ -36,7 +37,7 @@ export const healCommand: Command = async (from, args) => {
   const which = text('Select a topology to heal');
   const { context, topology: chosen } = await pickTopology(from, args, which, 'healable');
   const topology = await context.monitor.query(chosen.id);
-  const proposal = proposeHeal(context, topology);
+  const proposal = await proposeHeal(context, topology);
   if (!topology.partition) return context.notify(proposal.title);
   const doing = t('Healing the partition of {0}', topology.name);
   const { summary, remarks } = await confirmAndRun(context, proposal, t('Heal'), doing);

@@ -95,3 +95,23 @@ export function clusterSplitBrain(): PageSnapshot {
     );
   return partitioned({ ...after, nodes: [alone, ...rest] }, old.name);
 }
+
+/** The first two shards are cut off. They have the majority, but no node for the slots of the third. */
+export function majorityCutOff(): PageSnapshot {
+  const whole = cluster();
+  const isCutOff = (port: number): boolean => port < 7004;
+  const nodes = whole.nodes.map((node) => {
+    const { answer } = node;
+    if (answer.kind !== 'data' || !answer.cluster) throw new Error('no cluster');
+    const down = { ...answer, cluster: { ...answer.cluster, state: 'fail' as const } };
+    return withPeers({ ...node, answer: down }, (peer) =>
+      isCutOff(peer.port) === isCutOff(node.port)
+        ? peer
+        : { ...peer, flags: [...peer.flags, isCutOff(node.port) ? 'fail' : 'fail?'], linkConnected: false },
+    );
+  });
+  return partitioned(
+    { ...whole, nodes },
+    ...nodes.filter(({ port }) => isCutOff(port)).map(({ name }) => name),
+  );
+}

@@ -2,8 +2,9 @@ import { isFailing, type PeerReport, peerReportsIn, serversIn } from '../answers
 import { isStopped } from '../capabilities';
 import { epochOf, ownSlots, peersOf, reportsClusterDown } from '../cluster-facts';
 import { shortNameList } from '../node-names';
+import { isMajority } from '../sizes';
 import { slotsInBoth } from '../slot-ranges';
-import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+import type { ClusterPeer, NodeSnapshot, TopologySnapshot } from '../snapshot';
 import { nameList, type Text, text } from '../text';
 import { masterOf, mastersOf, nodeAt, observedRole, rightfulMaster, viewsOf } from '../topology';
 import { oncePer } from '../util/collections';
@@ -17,6 +18,8 @@ export interface Side {
   readonly down: readonly NodeSnapshot[];
   /** How many of the sentinels, or of the cluster's masters, respond on this side. Undefined without any. */
   readonly votes: { readonly here: number; readonly all: number } | undefined;
+  /** The failed masters whose slots keep a cluster down on this side, although it has a majority. */
+  readonly uncovered: readonly NodeSnapshot[];
 }
 
 /** Two masters for the same data, one on each side. */
@@ -28,7 +31,7 @@ export interface Rivals {
 
 /** A recorded partition, as the nodes experience it. */
 export interface Split {
-  /** The smaller side comes first, and is the one that is called cut off. */
+  /** The nodes that the user has cut off come first, even if they are the larger side. */
   readonly sides: readonly [Side, Side];
   readonly rivals: readonly Rivals[];
   /** ms since 1970 */
@@ -44,12 +47,12 @@ export const splitOf = oncePer((snapshot: TopologySnapshot): Split | undefined =
     partition.nodes.includes(id) ? 'chosen' : 'rest',
   );
   if (!chosen || !rest) return undefined;
-  const [few, many] = chosen.length <= rest.length ? [chosen, rest] : [rest, chosen];
   return {
-    sides: [sideOf(few, snapshot), sideOf(many, snapshot)],
-    rivals: rivalsAmong(few, many, snapshot),
+    sides: [sideOf(chosen, snapshot), sideOf(rest, snapshot)],
+    rivals: rivalsAmong(chosen, rest, snapshot),
     since: partition.since,
-    isUnfinished: partition.isUnfinished,
+    // A cut or heal that is still running, or has just succeeded, was not interrupted.
+    isUnfinished: snapshot.activities?.length ? undefined : partition.isUnfinished,
   };
 });
 
@@ -64,6 +67,8 @@ type Address = Pick<PeerReport, 'ip' | 'port'>;
 
 const isMaster = (node: NodeSnapshot): boolean => observedRole(node) === 'master';
 
+const isFailedOwner = ({ slots, flags }: ClusterPeer): boolean => slots.length > 0 && flags.includes('fail');
+
 function sideOf(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Side {
   // In a large cluster, each node repeats what the others say.
   const named = (said: (node: NodeSnapshot) => readonly Address[]): NodeSnapshot[] => {
@@ -77,9 +82,14 @@ function sideOf(nodes: readonly NodeSnapshot[], snapshot: TopologySnapshot): Sid
     : snapshot.nodes.filter((one) => nodes.some((node) => masterNamedBy(node, snapshot) === one));
   const voters = isCluster ? masters : snapshot.nodes.filter(({ intended }) => intended === 'sentinel');
   const here = voters.filter((node) => nodes.includes(node) && observedRole(node)).length;
+  // Without `cluster-require-full-coverage`, a node that reaches a majority of the masters would not report the cluster down.
+  const uncovered = isMajority(here, voters.length)
+    ? named((node) => (reportsClusterDown(node) ? peersOf(node).filter(isFailedOwner) : []))
+    : [];
   return {
     nodes,
     masters,
+    uncovered,
     down: named(suspectsOf),
     votes: voters.length > 0 ? { here, all: voters.length } : undefined,
   };
@@ -102,12 +112,12 @@ function suspectsOf(node: NodeSnapshot): readonly Address[] {
 }
 
 function rivalsAmong(
-  few: readonly NodeSnapshot[],
-  many: readonly NodeSnapshot[],
+  cutOff: readonly NodeSnapshot[],
+  rest: readonly NodeSnapshot[],
   snapshot: TopologySnapshot,
 ): Rivals[] {
-  return few.filter(isMaster).flatMap((one) =>
-    many.filter(isMaster).flatMap((other): Rivals[] => {
+  return cutOff.filter(isMaster).flatMap((one) =>
+    rest.filter(isMaster).flatMap((other): Rivals[] => {
       const masters = [one, other] as const;
       if (snapshot.shape === 'cluster')
         return slotsInBoth(ownSlots(one), ownSlots(other)).length > 0
@@ -125,9 +135,9 @@ const continues = ({ answer }: NodeSnapshot, { answer: other }: NodeSnapshot): b
   other.kind === 'data' &&
   answer.replication.former?.id === other.replication.replicationId;
 
-/** A partition in a few words. */
-export function splitHeadline({ sides: [few], rivals: [first, ...more] }: Split): Text {
-  if (!first) return text('Network partition around {0}', shortNameList(few.nodes));
+/** A partition in a cutOff words. */
+export function splitHeadline({ sides: [cutOff], rivals: [first, ...more] }: Split): Text {
+  if (!first) return text('Network partition around {0}', shortNameList(cutOff.nodes));
   if (more.length > 0) return text('Split brain: {0} shards have two masters each', more.length + 1);
   const [one, other] = first.masters;
   return ownSlots(one).length > 0
@@ -144,14 +154,14 @@ export function namesOn(nodes: readonly NodeSnapshot[]): Text {
   return text('{0} and {1} more', nameList(names.slice(0, MAX_NAMES - 1)), names.length - MAX_NAMES + 1);
 }
 
-export const describeSides = ({ sides: [few, many], isUnfinished }: Split): Text =>
+export const describeSides = ({ sides: [cutOff, rest], isUnfinished }: Split): Text =>
   isUnfinished
     ? text(
         '{0} may not reach {1}, as cutting or healing has not finished',
-        namesOn(few.nodes),
-        namesOn(many.nodes),
+        namesOn(cutOff.nodes),
+        namesOn(rest.nodes),
       )
-    : text('{0} cannot reach {1}', namesOn(few.nodes), namesOn(many.nodes));
+    : text('{0} cannot reach {1}', namesOn(cutOff.nodes), namesOn(rest.nodes));
 
 /** The headline, with both sides. */
 export const describeSplit = (split: Split): Text =>
@@ -166,10 +176,23 @@ const refusingMasters = (snapshot: TopologySnapshot): NodeSnapshot[] =>
 export const hurtsClients = (split: Split, snapshot: TopologySnapshot): boolean =>
   split.rivals.length > 0 || mastersOf(snapshot).length === 0 || refusingMasters(snapshot).length > 0;
 
+/** Why a side of a cluster is down in spite of its majority; undefined if it is not. */
+export const describeUncoveredSlots = ({ uncovered }: Side): Text | undefined =>
+  uncovered.length > 0
+    ? text(
+        'no replica has taken over the slots of {0}, and cluster-require-full-coverage is yes',
+        shortNameList(uncovered),
+      )
+    : undefined;
+
 /** What follows for clients, which reach both sides. */
 export function splitConsequence(split: Split, snapshot: TopologySnapshot): Text {
   const refusing = refusingMasters(snapshot);
-  if (refusing.length > 0) return text('Commands fail with CLUSTERDOWN on {0}', shortNameList(refusing));
+  if (refusing.length > 0) {
+    const failing = text('Commands fail with CLUSTERDOWN on {0}', shortNameList(refusing));
+    const cause = split.sides.map(describeUncoveredSlots).find(Boolean);
+    return cause ? text('{0}; on the side with the majority, {1}', failing, cause) : failing;
+  }
   const old = split.rivals.flatMap((rivals) => rivals.old ?? []);
   if (old.length > 0) return text('Writes to {0} will be discarded', shortNameList(old));
   if (split.rivals.length > 0) return text('Writes to one master do not reach the other');

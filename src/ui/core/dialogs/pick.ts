@@ -20,7 +20,7 @@ import type { CommandContext } from '../command-context';
 import { engineName } from '../context-keys';
 import { localize, t } from '../localize';
 import { isSelected, selectedFirst, selectedRow } from '../tree/selection';
-import { pickUnlessSingle, quickPick } from './quick-pick';
+import { pickUnlessSingle, quickPick, quickPickMany } from './quick-pick';
 
 /** What a command acts on, with the context of its engine, which may not be the one that the command started with. */
 interface PickedTopology {
@@ -120,6 +120,7 @@ async function chooseTopology(
  * The nodes that a command was invoked on: the clicked row, and the other selected rows if it is one of them. Otherwise
  * the user picks one of the nodes that support the command, on any engine.
  * @param able what a node must support; undefined if every node does
+ * @param options with `canPickMany`, the user may tick several nodes
  * @throws Failure, Cancelled
  */
 export async function pickNodes(
@@ -127,6 +128,7 @@ export async function pickNodes(
   args: readonly unknown[],
   which: Text,
   able: Capability | ((one: ChosenNode) => boolean) | undefined,
+  { canPickMany = false } = {},
 ): Promise<PickedNodes> {
   const { monitor } = from;
   assertOnEngine(from, args);
@@ -162,12 +164,13 @@ export async function pickNodes(
   if (items.length === 0) throw new Failure(text('No node is available for this command.'));
   const [only, ...others] = items.filter(({ candidate }) => candidate);
   const onlyReads = able === undefined || able === 'logs' || able === 'reachable';
-  const picked =
-    onlyReads && others.length === 0
-      ? only
-      : await window.showQuickPick(items, { placeHolder: localize(which), matchOnDescription: true });
-  if (!picked?.candidate) throw new Cancelled();
-  return { context: from.at(picked.candidate.node.id), chosen: [picked.candidate] };
+  const options = { placeHolder: localize(which), matchOnDescription: true };
+  const picked = canPickMany
+    ? await quickPickMany(items, options)
+    : [onlyReads && others.length === 0 ? only : await window.showQuickPick(items, options)];
+  const [first, ...further] = picked.flatMap((item) => item?.candidate ?? []);
+  if (!first) throw new Cancelled();
+  return { context: from.at(first.node.id), chosen: [first, ...further] };
 }
 
 /** One node for a command that only reads, including servers that are watched by address. @throws Failure, Cancelled */

@@ -16,6 +16,33 @@ export async function quickPick<T extends QuickPickItem>(
   return picked;
 }
 
+/**
+ * Asks for one or more items. If none is ticked, Enter takes the highlighted one, as in a list without check boxes.
+ * @throws Cancelled
+ */
+export async function quickPickMany<T extends QuickPickItem>(
+  items: readonly T[],
+  { placeHolder, matchOnDescription = false }: QuickPickOptions,
+): Promise<readonly T[]> {
+  const input = window.createQuickPick<T>();
+  Object.assign(input, {
+    items,
+    placeholder: placeHolder,
+    matchOnDescription,
+    canSelectMany: true,
+    ignoreFocusOut: true,
+  });
+  const chosen = new Promise<readonly T[]>((resolve, reject) => {
+    input.onDidAccept(() => {
+      const picked = input.selectedItems.length > 0 ? input.selectedItems : input.activeItems;
+      if (picked.length > 0) resolve(picked);
+    });
+    input.onDidHide(() => reject(new Cancelled()));
+    input.show();
+  });
+  return chosen.finally(() => input.dispose());
+}
+
 /** Asks for a line of text, in a box that stays open for the same reason as {@link quickPick}. @throws Cancelled */
 export async function inputBox(options: InputBoxOptions): Promise<string> {
   const typed = await window.showInputBox({ ...options, ignoreFocusOut: true });

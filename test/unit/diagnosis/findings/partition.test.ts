@@ -15,6 +15,7 @@ import {
   clusterSplitBrain,
   cutOffReplica,
   cutOffSentinel,
+  majorityCutOff,
   partitioned,
   splitBrain,
   withPeers,
@@ -51,8 +52,21 @@ describe('a recorded partition', () => {
     ]);
   });
 
-  test('reads the same from either side', () => {
-    expect(told(partitioned(replication(), 'cache-6379', 'cache-6380'))).toBe(told(cutOffReplica()));
+  test('begins with the nodes that the user has cut off, but with the smaller side in JSON', () => {
+    const snapshot = partitioned(replication(), 'cache-6379', 'cache-6380');
+    expect(told(snapshot)).toBe('warning: Network partition: cache-6379, cache-6380 cannot reach cache-6381');
+    expect(plainTopology(whole(snapshot), 'engine').partition?.sides[0]?.nodeIds).toEqual([
+      'cache/cache-6381',
+    ]);
+  });
+
+  test('names cluster-require-full-coverage only where a majority is down', () => {
+    const why = (snapshot: PageSnapshot) =>
+      evaluateNow(whole(snapshot), NOW)
+        .map((one) => render(one.why))
+        .join();
+    expect(why(majorityCutOff())).toContain('slots of orders-7004, and cluster-require-full-coverage is yes');
+    expect(why(clusterSplitBrain())).toContain('CLUSTERDOWN on orders-7000.');
   });
 
   test('shows two masters as two, and promises no demotion', () => {

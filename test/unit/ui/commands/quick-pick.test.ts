@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { window } from 'vscode';
 import { Cancelled } from '../../../../src/core/model/failure';
-import { growingQuickPick } from '../../../../src/ui/core/dialogs/quick-pick';
+import { growingQuickPick, quickPickMany } from '../../../../src/ui/core/dialogs/quick-pick';
 import { FakeInput } from '../../../fixtures/offline/fake-vscode';
 
 const [local, swarm, remote] = [{ label: 'local' }, { label: 'swarm' }, { label: 'remote' }];
@@ -35,4 +35,20 @@ test('Escape cancels, and an error in fetching the items is reported', async () 
   list.escape();
   await expect(escaped).rejects.toBeInstanceOf(Cancelled);
   await expect(growingQuickPick([local], Promise.reject(new Error('EACCES')), {})).rejects.toThrow('EACCES');
+});
+
+test('a list with check boxes gives the ticked items, or else the highlighted one', async () => {
+  for (const [ticked, wanted] of [
+    [
+      [local, remote],
+      [local, remote],
+    ],
+    [[], [swarm]],
+  ]) {
+    const picked = quickPickMany([local, swarm, remote], {});
+    expect(list).toMatchObject({ canSelectMany: true });
+    Object.assign(list, { selectedItems: ticked, activeItems: [swarm] });
+    list.accept();
+    expect(await picked).toEqual(wanted);
+  }
 });

@@ -1,7 +1,7 @@
+import type { KeyPositions } from '../../core/model/parse/key-positions';
 import { type Bytes, keyName, stemOf, strayKey } from '../../core/model/slots/key-names';
 import type { ConnectionListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
 import type { Incident, RefusedCommand, Sender } from './finding';
-import type { KeyPositions } from './key-positions';
 import { isHousekeeping } from './server-traffic';
 
 /** Errors with which a server answers instead of executing a command. MONITOR does not show such a command. */

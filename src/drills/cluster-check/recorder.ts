@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { parseInfo } from '../../core/model/parse/info';
+import { type KeyPositions, keyPositions, keysOf, wordsOf } from '../../core/model/parse/key-positions';
 import type { SentCommand } from '../../core/model/parse/monitor';
 import type { Bytes } from '../../core/model/slots/key-names';
 import { type MonitorEvent, MonitorParser } from '../../core/redis/command-feed';
@@ -9,7 +10,6 @@ import { openClient } from '../../core/redis/open-client';
 import { ConnectionLost, NoReply, ServerError, within } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import type { Incident } from './finding';
-import { type KeyPositions, keyPositions, keysOf, wordsOf } from './key-positions';
 import { ServerTraffic } from './server-traffic';
 
 /** How often the server lists its clients, which names them and shows which are gone. */

@@ -1,7 +1,7 @@
+import { callsScript, wordsOf } from '../../core/model/parse/key-positions';
 import type { SentCommand } from '../../core/model/parse/monitor';
 import { type Bytes, slotOf, strayKey } from '../../core/model/slots/key-names';
 import type { Incident } from './finding';
-import { callsScript, wordsOf } from './key-positions';
 
 export type Breach = Omit<Incident, 'sender'>;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { wordsOf } from '../../../../src/core/model/parse/key-positions';
 import { MonitorParser } from '../../../../src/core/redis/command-feed';
-import { wordsOf } from '../../../../src/drills/cluster-check/key-positions';
 
 const CLIENT = `id=7 addr=h:1 flags=N name=${'n'.repeat(80)}\n`;
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { markdownText } from '../../../../src/core/document';
+import { keyPositions, keysOf } from '../../../../src/core/model/parse/key-positions';
 import { render } from '../../../../src/core/model/text';
 import { fixesOf } from '../../../../src/drills/cluster-check/advice';
 import { checkSummary, clusterCheckReport } from '../../../../src/drills/cluster-check/cluster-check-report';
@@ -11,7 +12,6 @@ import {
 } from '../../../../src/drills/cluster-check/finding';
 import { FindingTally } from '../../../../src/drills/cluster-check/finding-tally';
 import { ForwardedTraffic } from '../../../../src/drills/cluster-check/forwarded-traffic';
-import { keyPositions, keysOf } from '../../../../src/drills/cluster-check/key-positions';
 import { ServerTraffic } from '../../../../src/drills/cluster-check/server-traffic';
 import { Conversation } from '../../../../src/drills/forwarder/conversation';
 

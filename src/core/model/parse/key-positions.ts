@@ -1,6 +1,8 @@
-import type { SentCommand } from '../../core/model/parse/monitor';
-import type { Bytes } from '../../core/model/slots/key-names';
-import { itemsIn } from '../../core/model/util/json';
+import type { Bytes } from '../slots/key-names';
+import { itemsIn } from '../util/json';
+import type { SentCommand } from './monitor';
+
+export type CommandWords = Pick<SentCommand, 'name' | 'length' | 'word'>;
 
 /** By command, or command and subcommand. `last` counts from the end if it is negative. */
 export type KeyPositions = ReadonlyMap<string, Positions>;
@@ -25,7 +27,7 @@ export function keyPositions(reply: unknown): KeyPositions {
 export const callsScript = (name: string): boolean => /^(?:EVAL|EVALSHA|FCALL)(?:_RO)?$/.test(name);
 
 export function wordsOf(
-  command: SentCommand,
+  command: CommandWords,
   first: number,
   last: number = command.length - 1,
   step = 1,
@@ -36,7 +38,7 @@ export function wordsOf(
 }
 
 /** Commands for which modules declare only the first key, at least in some versions. */
-function moduleKeys(command: SentCommand): Bytes[] | undefined {
+function moduleKeys(command: CommandWords): Bytes[] | undefined {
   switch (command.name) {
     case 'JSON.MGET':
       return wordsOf(command, 1, command.length - 2);
@@ -52,7 +54,7 @@ function moduleKeys(command: SentCommand): Bytes[] | undefined {
 }
 
 /** The keys of a command; undefined if only COMMAND GETKEYS can tell. */
-export function keysOf(command: SentCommand, table: KeyPositions): Bytes[] | undefined {
+export function keysOf(command: CommandWords, table: KeyPositions): Bytes[] | undefined {
   const { name, length } = command;
   // Asking would send every script and its values back to the server.
   if (callsScript(name)) return wordsOf(command, 3, 2 + Number(command.word(2)));

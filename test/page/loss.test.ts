@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import type { TimelineEntry } from '../../src/core/activity/entry';
-import { lossEvent } from '../../src/core/activity/loss-event';
+import { lossEntry } from '../../src/core/activity/loss-entry';
 import { Timeline } from '../../src/core/activity/timeline';
 import type { DataLoss } from '../../src/core/model/losses/data-loss';
+import { entryAlone } from '../../src/core/stored/activity';
 import { loadAxe, violations } from './axe';
 import { pages } from './open-page';
 import { button, calls, header, headerWords, sidePanel } from './parts';
@@ -15,7 +16,7 @@ const BETWEEN = { node: 'sessions/sessions-6380', heir: 'sessions/sessions-6379'
 
 function timelineOf(...losses: DataLoss[]): Timeline {
   const timeline = new Timeline();
-  for (const loss of losses) timeline.add(lossEvent(loss, 'sentinel', false));
+  timeline.join(losses.map((loss) => entryAlone(lossEntry(loss, 'sentinel'))));
   return timeline;
 }
 

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lossEvent } from '../../src/core/activity/loss-event';
 import { errorMessage, Failure } from '../../src/core/model/failure';
 import type { Shape } from '../../src/core/model/spec';
 import { render } from '../../src/core/model/text';
@@ -75,17 +74,12 @@ class Scene {
   readonly #fixture = new Fixture();
   readonly #app = applicationOn(this.#fixture.monitor, 'the search', '1.1.0');
   readonly #other = new WindowProcess((told) => told.kind === 'chose' && this.#hear(`  ${told.words}`));
-  readonly #reported: string[] = [];
   #hear = (_line: string): void => {};
   #id: string | undefined;
 
   constructor(seed: number, images: readonly string[]) {
     this.#plan = planRound(seed, images);
     this.setup = `${this.#plan.shape} of ${this.#plan.image}, ${this.#plan.changes.persistence}`;
-    this.#fixture.monitor.store.onLoss(({ topology, loss }) => {
-      if (topology.id === this.#id)
-        this.#reported.push(`reported: ${render(lossEvent(loss, topology.shape, false).what)}`);
-    });
   }
 
   /** @returns what was wrong */
@@ -114,8 +108,9 @@ class Scene {
     }
     // A restore deletes the writes since its backup.
     const missing = kinds.includes('restore') ? [] : await writers.missing(writers.written.keys());
+    const losses = await this.#app.timeline.findLosses(id);
     return [
-      ...this.#reported,
+      ...losses.map(({ what }) => `reported: ${render(what)}`),
       ...(missing.length > 0 ? [`${missing.length} acknowledged writes are missing`] : []),
     ];
   }

@@ -1,3 +1,4 @@
+import type { DataLoss } from '../model/losses/data-loss';
 import type { DrillReport } from '../model/observed/drill-report';
 import type { ProgramsReport } from '../model/observed/program-impact';
 import type { Move } from '../model/slots/migration-progress';
@@ -45,8 +46,10 @@ export interface TimelineEntry {
   readonly takeover?: { readonly from: string; readonly to: string };
   /** Shown once it is opened, in chronological order. */
   readonly steps?: readonly TimelineStep[];
-  /** Set if it tells of lost data. The dashboard's header shows it until the user has seen it. */
+  /** Set if it tells of lost data. The dashboard's header, `status` and `report` name it until the user dismisses it. */
   readonly loss?: 'new' | 'seen';
+  /** What is known of that loss. Release 2.0 stored only the words. */
+  readonly lostData?: DataLoss;
   /** What a failure drill measured, if the entry is about one. */
   readonly drill?: DrillReport;
   /** What an event meant for the user's programs, if the entry is about that. */

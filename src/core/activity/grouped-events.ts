@@ -340,7 +340,6 @@ export function gatheredEntry(id: string, group: EventGroup): TimelineEntry {
   const topic = event?.note.kind === 'operation' && topicOf(event.note);
   const kind = (event ?? only)?.note.kind ?? 'engine';
   const result = lead?.note.insteadOf?.includes(UNDER_WAY) && { resultAt: Math.round(lead.lastSaid) };
-  const loss = event?.note.loss;
   return {
     id,
     at,
@@ -349,7 +348,6 @@ export function gatheredEntry(id: string, group: EventGroup): TimelineEntry {
     ...head,
     ...reports,
     ...(topic && { topic }),
-    ...(loss && { loss }),
     ...(unfolds && { steps: stepsSince(at, steps) }),
   };
 }

@@ -1,3 +1,4 @@
+import { knowledgeOf } from '../model/losses/data-loss';
 import { isMajority } from '../model/sizes';
 import type { TimelineEntry } from './entry';
 
@@ -11,6 +12,13 @@ export interface KeptEntry {
   /** Whether it also says what only its own process knows, such as the result of an operation. */
   readonly unique: boolean;
 }
+
+/** More than knowledge of a loss can add up to, so that no later account of it undoes a dismissal. */
+export const DISMISSAL_REVISIONS = 1000;
+
+/** Any process may write the entry of a loss, so its revision says how much it knows. */
+export const lossRevision = ({ loss, lostData }: TimelineEntry): number =>
+  (lostData ? knowledgeOf(lostData) : 0) + (loss === 'seen' ? DISMISSAL_REVISIONS : 0);
 
 /** Two windows may observe the same thing this far apart, ms. */
 const APART_MS = 15_000;

@@ -57,10 +57,7 @@ export interface Witness {
 
 /** One observation from one source, before it is merged with equal ones. */
 export interface TimelineEvent
-  extends Pick<
-    TimelineEntry,
-    'severity' | 'what' | 'details' | 'nodes' | 'loss' | 'drill' | 'programs' | 'moves'
-  > {
+  extends Pick<TimelineEntry, 'severity' | 'what' | 'details' | 'nodes' | 'drill' | 'programs' | 'moves'> {
   /** ms since 1970. Unless it is exact, this is when it was noticed, and it may have happened earlier. */
   readonly at: number;
   /** Whether `at` comes from the engine or from a server's log. */

@@ -22,6 +22,10 @@ const WRITE_MS = [3000, 5000] as const;
 /** How often to look for what others have written while a topology is being viewed, ms. */
 const READ_MS = 10_000;
 
+const DISMISSALS_KEPT_MS = 90 * KEPT_MS;
+
+const isDismissedLoss = ({ entry }: KeptEntry): boolean => entry.loss === 'seen';
+
 interface ActivityVolume {
   readonly topology: string;
   /** Undefined if they cannot be read, for example because a newer version wrote them. */
@@ -73,6 +77,7 @@ export class TimelineVolumes {
         this.#writeTimer ??= setTimeout(write, randomInt(...WRITE_MS)).unref();
       }),
     ];
+    timelines.readStored = () => this.#exchanges.next();
     this.#readTimer = setInterval(() => {
       if (this.#viewed().length > 0) void this.#exchanges.next();
     }, READ_MS).unref();
@@ -91,13 +96,14 @@ export class TimelineVolumes {
     for (const end of this.#unsubscribe) end();
   }
 
-  /** The topologies whose timelines are kept on the engine. */
-  #ours(): TopologySnapshot[] {
-    return this.monitor.store.topologies.filter(({ origin }) => origin === 'created');
+  #viewed(): TopologySnapshot[] {
+    return this.monitor.store.topologies.filter(({ id }) => this.monitor.isLookedAt(id));
   }
 
-  #viewed(): TopologySnapshot[] {
-    return this.#ours().filter(({ id }) => this.monitor.isLookedAt(id));
+  /** Looking at a discovered topology leaves nothing on its engine. Only the losses that the user dismisses are kept there. */
+  #entriesToKeep({ id, origin }: TopologySnapshot): readonly KeptEntry[] {
+    const entries = this.timelines.kept(id);
+    return origin === 'created' ? entries : entries.filter(isDismissedLoss);
   }
 
   /** Reads what others have written, and then writes what is missing there. Never rejects. */
@@ -122,7 +128,8 @@ export class TimelineVolumes {
     this.#hasChanges = false;
     this.#isWriting = true;
     try {
-      for (const { id } of this.#ours()) await this.#write(engine, id);
+      for (const topology of this.monitor.store.topologies)
+        await this.#write(engine, topology.id, this.#entriesToKeep(topology));
     } finally {
       this.#isWriting = false;
     }
@@ -135,7 +142,7 @@ export class TimelineVolumes {
       entries: unpackRecords(labels[LABEL.activityEntries] ?? '', isKeptEntry),
     });
     this.#volumes = new Map(rows.map(({ name, labels }) => [name, this.#volumes.get(name) ?? read(labels)]));
-    this.#known = new Set(this.#ours().map(({ id }) => id));
+    this.#known = new Set(this.monitor.store.topologies.map(({ id }) => id));
     for (const name of this.#joined) if (!this.#volumes.has(name)) this.#joined.delete(name);
     for (const [name, { topology, entries = [] }] of this.#volumes) {
       if (!this.#known.has(topology)) await this.#sweep(engine, name, entries);
@@ -150,15 +157,17 @@ export class TimelineVolumes {
   async #sweep(engine: Engine, name: string, entries: readonly KeptEntry[]): Promise<void> {
     const newest = Math.max(...entries.map(({ entry }) => entry.at));
     const { store, now } = this.monitor;
-    if (store.listed && entries.length > 0 && now() - newest > KEPT_MS) await removeVolume(engine, name);
+    // A process that does not discover topologies does not know those whose dismissals are kept here.
+    const keptMs = entries.every(isDismissedLoss) ? DISMISSALS_KEPT_MS : KEPT_MS;
+    if (store.listed && entries.length > 0 && now() - newest > keptMs) await removeVolume(engine, name);
   }
 
-  async #write(engine: Engine, topology: string): Promise<void> {
+  async #write(engine: Engine, topology: string, own: readonly KeptEntry[]): Promise<void> {
     const present = [...this.#volumes].flatMap(([name, { topology: id, entries }]) =>
       id === topology && entries ? [{ name, entries }] : [],
     );
     const written = present.reduce<KeptEntry[]>((all, { entries }) => uniteEntries(all, entries), []);
-    const all = uniteEntries(written, this.timelines.kept(topology));
+    const all = uniteEntries(written, own);
     const entries = withinLimits(
       all.sort((a, b) => a.entry.at - b.entry.at),
       this.monitor.now(),

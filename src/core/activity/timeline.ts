@@ -17,7 +17,7 @@ import {
   withStep,
 } from './grouped-events';
 import { History } from './history';
-import { isPartOf, type KeptEntry, uniteEntries } from './kept-entry';
+import { DISMISSAL_REVISIONS, isPartOf, type KeptEntry, uniteEntries } from './kept-entry';
 import {
   isTrouble,
   observationOf,
@@ -36,6 +36,9 @@ export const KEPT_MS = 24 * 3_600_000;
 
 /** This many drills are kept regardless of their age, so that later ones can be compared with them. */
 export const MAX_DRILLS = 20;
+
+/** This many losses are kept regardless of their age: they are named until they are dismissed, and then never again. */
+export const MAX_LOSSES = 50;
 
 /** Repeated reports within this time are merged. ms */
 const SAME_MS = 15_000;
@@ -139,7 +142,7 @@ export class Timeline {
       if (item.entry.loss !== 'new' || !ids.includes(item.entry.id)) continue;
       item.entry = { ...item.entry, loss: 'seen' };
       item.revision = ++this.#revision;
-      item.kept &&= { ...item.kept, entry: item.entry, revision: item.kept.revision + 1 };
+      item.kept &&= { ...item.kept, entry: item.entry, revision: item.kept.revision + DISMISSAL_REVISIONS };
     }
   }
 
@@ -343,10 +346,13 @@ export function withinLimits<T extends { readonly entry: TimelineEntry }>(
   items: readonly T[],
   now: number,
 ): T[] {
-  const drills = new Set(items.filter(({ entry }) => entry.drill).slice(-MAX_DRILLS));
-  const others = items.filter((item) => !drills.has(item) && now - item.entry.at <= KEPT_MS);
-  const recent = new Set(others.slice(-(MAX_ENTRIES - drills.size)));
-  return items.filter((item) => drills.has(item) || recent.has(item));
+  const lasting = new Set([
+    ...items.filter(({ entry }) => entry.drill).slice(-MAX_DRILLS),
+    ...items.filter(({ entry }) => entry.loss).slice(-MAX_LOSSES),
+  ]);
+  const others = items.filter((item) => !lasting.has(item) && now - item.entry.at <= KEPT_MS);
+  const recent = new Set(others.slice(-(MAX_ENTRIES - lasting.size)));
+  return items.filter((item) => lasting.has(item) || recent.has(item));
 }
 
 function itemOf(id: string, told: EventGroup, revision: number): Item {

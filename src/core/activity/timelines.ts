@@ -6,6 +6,7 @@ import type { EngineEvent } from '../docker/events';
 import { MAX_LOG_LINES, parseLog } from '../logs/parse-log';
 import { debugOf, errorMessage, warnOf } from '../model/failure';
 import { topologyHealth } from '../model/health/topology-health';
+import { type DataLoss, isNothing } from '../model/losses/data-loss';
 import type { LogEntry } from '../model/observed/evidence';
 import { fieldsOf } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
@@ -19,9 +20,10 @@ import type { TimelineChange, TimelineEntry } from './entry';
 import { UNDER_WAY } from './grouped-events';
 import type { KeptEntry } from './kept-entry';
 import { LogTimes } from './log-times';
+import { LossRecorder } from './loss-recorder';
 import type { SentinelSource, SentinelSubscriptions } from './sentinel-subscriptions';
 import { ServerClock } from './server-clock';
-import { KEPT_MS, Timeline } from './timeline';
+import { KEPT_MS, MAX_ENTRIES, Timeline } from './timeline';
 import { aboutContainer, engineTimelineEvent, isOver, type TimelineEvent } from './timeline-event';
 
 type Rules = typeof import('./timeline-rules');
@@ -95,6 +97,9 @@ export class Timelines {
   );
   /** Since when each healthy topology has had no event. Infinity once its entries have been closed. */
   readonly #calmSince = new Map<string, number>();
+  readonly #lossRecorders = new Map<string, LossRecorder>();
+  /** Joins what other processes have stored. Whoever stores the timelines sets it. Never rejects. */
+  readStored: () => Promise<void> = async () => {};
   #sentinels: SentinelSubscriptions | undefined;
   #isDisposed = false;
   readonly #nudges: Debouncer;
@@ -109,12 +114,10 @@ export class Timelines {
     });
     this.#unsubscribe = [
       source.store.subscribe((change) => this.#saw(change)),
-      source.store.onLoss(({ topology: { id, shape }, loss }) =>
-        this.#withRules(({ lossEvent }) => {
-          const wasRequested = shape === 'sentinel' && this.#timeline(id).wasRequested(loss.node);
-          this.#observe(id, [lossEvent(loss, shape, wasRequested)]);
-        }),
-      ),
+      source.store.onLoss(({ topology: { id, shape }, loss }) => {
+        const wasRequested = shape === 'sentinel' && this.#timeline(id).wasRequested(loss.node);
+        this.#recorderOf(id).addPolled(loss.kind === 'discarded' ? { ...loss, wasRequested } : loss);
+      }),
       source.onEvent?.((event) => this.#happened(event)) ?? (() => {}),
       source.onAttention(() => this.#listen()),
     ];
@@ -142,6 +145,7 @@ export class Timelines {
   note(topologyId: string, { at = this.source.now(), ...said }: OperationEvent): void {
     const about = `operation ${++this.#operations}`;
     this.#add(topologyId, [{ ...said, at, kind: 'operation', about, state: 'told' }]);
+    if (said.drill) this.#lossRecorders.get(topologyId)?.enterAll();
   }
 
   /** Adds an entry for an operation that is starting. @returns a function that records the result in the same entry */
@@ -158,15 +162,31 @@ export class Timelines {
     };
   }
 
-  /** Takes these entries about lost data out of the dashboard's header. */
+  /**
+   * Asks the servers and the backups what has been lost, and enters it. The nodes should just have been queried.
+   * @returns the entries of all losses, oldest first, also those that are dismissed
+   */
+  async findLosses(topologyId: string): Promise<TimelineEntry[]> {
+    await this.#recorderOf(topologyId).search();
+    return this.latest(topologyId, MAX_ENTRIES).filter(
+      ({ loss, lostData }) => loss && !(lostData && isNothing(lostData)),
+    );
+  }
+
+  /** Enters a loss that only an operation knows of, or its proof that a replaced master had no writes of its own. */
+  addLoss(topologyId: string, loss: DataLoss): void {
+    this.#recorderOf(topologyId).add(loss);
+  }
+
+  /** Ends the naming of these losses, in all windows and commands. */
   dismiss(topologyId: string, ids: readonly string[]): void {
     this.#timelines.get(topologyId)?.dismiss(ids);
     this.#changed.emit(topologyId);
   }
 
   /** Resolves when all that has been observed is in the timelines. */
-  dated(): Promise<void> {
-    return this.#logTimes.idle();
+  async dated(): Promise<void> {
+    await Promise.all([this.#logTimes.idle(), ...this.#lossRecorders.values().map(({ idle }) => idle)]);
   }
 
   /** What to keep of a topology's timeline for other windows and later sessions. */
@@ -176,7 +196,9 @@ export class Timelines {
 
   /** Adds what other windows and earlier sessions have kept. */
   join(topologyId: string, entries: readonly KeptEntry[]): void {
-    const recent = entries.filter(({ entry }) => entry.drill || this.source.now() - entry.at <= KEPT_MS);
+    const recent = entries.filter(
+      ({ entry }) => entry.drill || entry.loss || this.source.now() - entry.at <= KEPT_MS,
+    );
     if (recent.length === 0) return;
     if (!this.#timeline(topologyId).join(recent)) return;
     this.#calmSince.delete(topologyId);
@@ -211,8 +233,18 @@ export class Timelines {
         .filter(({ id }) => change.kind === 'list' || change.nodes.includes(id))
         .flatMap((node) => sightings.see(topology, node, this.#answeredAt(node), isDown));
       this.#observe(topology.id, events);
-      if (change.kind !== 'list') this.#closeIfCalm(topology);
+      if (change.kind === 'list') continue;
+      this.#closeIfCalm(topology);
+      if (this.source.isLookedAt(topology.id)) this.#recorderOf(topology.id).onPoll(topology);
     }
+  }
+
+  #recorderOf(topologyId: string): LossRecorder {
+    return getOrCreate(
+      this.#lossRecorders,
+      topologyId,
+      () => new LossRecorder(topologyId, this.source, this),
+    );
   }
 
   #clockOf({ container }: NodeSnapshot): ServerClock | undefined {
@@ -302,6 +334,7 @@ export class Timelines {
       if (present) sightings.keepOnly(new Set(present.nodes.map((n) => n.id)));
       else this.#sightings.delete(id);
     }
+    for (const id of this.#lossRecorders.keys()) if (!store.get(id)) this.#lossRecorders.delete(id);
     for (const [id, timeline] of this.#timelines) {
       const [newest] = timeline.latest(1);
       if (!store.get(id) && (!newest || now() - newest.at > KEPT_MS)) this.#forget(id);

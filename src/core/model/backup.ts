@@ -1,3 +1,4 @@
+import type { Position } from './copies/copy';
 import type { SlotRange } from './slot-ranges';
 import type { Shape, Spec } from './spec';
 
@@ -12,8 +13,29 @@ export interface BackupShard {
   readonly bytes: number;
   /** The master's maxmemory in bytes; 0: none. Undefined if it was not recorded. */
   readonly limit?: number;
+  /** The slots of its shard, as the node saw them. Recorded only in the backup of a single cluster node. */
+  readonly slots?: readonly SlotRange[];
   /** Slots of other masters in which it may have had keys. Set only after an unfinished or failed slot move. */
   readonly foreignSlots?: readonly SlotRange[];
+}
+
+/** How many writes follow a replication offset at which another node has left the master's stream. */
+interface WritesAfter {
+  readonly offset: number;
+  /** The id of that node. */
+  readonly node: string;
+  /** Undefined if the backlog does not reach back that far. */
+  readonly count: number | undefined;
+}
+
+/** The writes that a master has and other nodes lack, as a backup's record counts them. It has no keys, because labels are no secret. */
+export interface OwnWritesSummary {
+  /** Where the master's stream ended. */
+  readonly end: Position;
+  /** One for each other node with a history in common. Any of them may yet be elected. */
+  readonly after: readonly WritesAfter[];
+  /** The size of the backlog in bytes, if writes have been pushed out of it. */
+  readonly overflowedBacklog?: number | undefined;
 }
 
 /**
@@ -35,4 +57,6 @@ export interface Backup {
   readonly shards: readonly BackupShard[];
   /** How many shards of its cluster served slots then. Undefined for other shapes, and if it was not recorded. */
   readonly clusterShards?: number | undefined;
+  /** Set if it was made of one master whose data was about to be replaced. Its volume then has the list of these writes. */
+  readonly ownWrites?: OwnWritesSummary | undefined;
 }

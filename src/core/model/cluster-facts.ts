@@ -45,4 +45,10 @@ export const knows = (node: NodeSnapshot, other: NodeSnapshot): boolean =>
 
 export const peersOf = (node: NodeSnapshot): readonly ClusterPeer[] => clusterOf(node)?.peers ?? [];
 
+/** The slots of a cluster node or of its master, as far as it knows. */
+export function slotsOfShard(node: NodeSnapshot): readonly SlotRange[] {
+  const self = selfPeer(node);
+  return peersOf(node).find(({ id }) => id === (self?.masterId ?? self?.id))?.slots ?? [];
+}
+
 export const epochOf = (node: NodeSnapshot): number => selfPeer(node)?.configEpoch ?? 0;

@@ -422,6 +422,11 @@ export interface TopologySnapshot {
   readonly unfinishedRestore?: UnfinishedRestore | undefined;
   /** A restore has locked clients out of some of its nodes, whether it is still running or not. */
   readonly hasLockout?: boolean;
+  /**
+   * Set if an operation has noted temporary changes (topologies/temporary-changes) and may have ended. `left`: it has,
+   * and some of them can be undone now.
+   */
+  readonly temporaryChanges?: 'noted' | 'left' | undefined;
   readonly partition?: Partition | undefined;
   /** Absent if nothing is missing. */
   readonly missing?: MissingParts | undefined;

@@ -1,5 +1,6 @@
 import { SEVERITIES, TIMELINE_KINDS, type TimelineEntry } from '../activity/entry';
-import type { KeptEntry } from '../activity/kept-entry';
+import { type KeptEntry, lossRevision } from '../activity/kept-entry';
+import type { DataLoss } from '../model/losses/data-loss';
 import {
   type ClientImpact,
   type DrillReport,
@@ -121,6 +122,31 @@ export const isDrillReport = objectWith<DrillReport>({
   events: listOf(objectWith({ afterMs: isNumber, what: isText })),
 });
 
+const isWriteCount = objectWith({ least: isCount, most: optional(isCount) });
+
+const TAKEOVER = {
+  heir: isString,
+  writes: isWriteCount,
+  bytes: optional(isCount),
+  backup: optional(isString),
+};
+
+const LOSS_KINDS: Readonly<Record<DataLoss['kind'], Guard>> = {
+  discarded: objectWith({ ...TAKEOVER, listedAfter: optional(isNumber) }),
+  crashed: objectWith(TAKEOVER),
+  restartedStale: objectWith({ writes: isWriteCount }),
+  restartedEmpty: objectWith({ keys: isCount }),
+};
+
+const hasLossFields = objectWith<DataLoss>({
+  node: isString,
+  stream: isString,
+  at: isNumber,
+  kind: oneOf(Object.keys(LOSS_KINDS)),
+});
+
+const isDataLoss: Guard = (value) => hasLossFields(value) && LOSS_KINDS[value.kind](value);
+
 const EVENT = {
   id: isString,
   kind: oneOf(TIMELINE_KINDS),
@@ -136,6 +162,7 @@ export const isTimelineEntry = objectWith<TimelineEntry>({
   at: isNumber,
   resultAt: optional(isNumber),
   loss: optional(oneOf(['new', 'seen'])),
+  lostData: optional(isDataLoss),
   drill: optional(isDrillReport),
   programs: optional(isProgramsReport),
   moves: optional(areMoves),
@@ -153,7 +180,7 @@ export const isKeptEntry = objectWith<KeptEntry>({
 /** An entry of which nothing else is known, as the workspace stores it. */
 export const entryAlone = (entry: TimelineEntry): KeptEntry => ({
   entry,
-  revision: 0,
+  revision: lossRevision(entry),
   observed: [],
   unique: true,
 });

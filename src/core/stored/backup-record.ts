@@ -1,5 +1,5 @@
 import { LABEL } from '../docker/labels';
-import type { Backup, BackupShard } from '../model/backup';
+import type { Backup, BackupShard, OwnWritesSummary } from '../model/backup';
 import { isNumber, isString, listOf, matching, objectWith, optional } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
 import { isShape, readSpec } from './spec';
@@ -35,10 +35,19 @@ export function readBackupLabel(labels: Readonly<Record<string, string>>): Backu
   if (!Array.isArray(shards) || shards.length === 0 || !shards.every(isShard)) return undefined;
   const spec = readSpec(JSON.stringify(record.spec), shape);
   const clusterShards = isNumber(record.clusterShards) ? record.clusterShards : undefined;
-  return { id, name, topology, shape, spec, server, at, shards, clusterShards };
+  const ownWrites = isOwnWritesSummary(record.ownWrites) ? record.ownWrites : undefined;
+  return { id, name, topology, shape, spec, server, at, shards, clusterShards, ownWrites };
 }
 
+const isOwnWritesSummary = objectWith<OwnWritesSummary>({
+  end: objectWith({ replicationId: isString, offset: isNumber }),
+  after: listOf(objectWith({ offset: isNumber, node: isString, count: optional(isNumber) })),
+  overflowedBacklog: optional(isNumber),
+});
+
 const isOrigin = objectWith<Backup['topology']>({ id: isString, name: isString });
+
+const areSlotRanges = listOf((range) => Array.isArray(range) && range.length === 2 && range.every(isNumber));
 
 const isShard = objectWith<BackupShard>({
   node: isString,
@@ -46,7 +55,6 @@ const isShard = objectWith<BackupShard>({
   file: matching(/^(?!\.+$)[\w.-]+$/),
   keys: isNumber,
   bytes: isNumber,
-  foreignSlots: optional(
-    listOf((range) => Array.isArray(range) && range.length === 2 && range.every(isNumber)),
-  ),
+  slots: optional(areSlotRanges),
+  foreignSlots: optional(areSlotRanges),
 });

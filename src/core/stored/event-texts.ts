@@ -132,6 +132,15 @@ const EVENT_TEXTS = {
   // Lost data, its causes, and what limits it
   discarded: text('{0} discarded {1} that it had acknowledged'),
   mayBeDiscarded: text('{0} may have discarded {1} that it had acknowledged'),
+  someWrites: text('writes'),
+  nothingDiscarded: text('{0} had no write that {1} lacks, so nothing was lost'),
+  lostBytes: text(
+    'That was {0} of the replication stream; the servers no longer know which writes were in it.',
+  ),
+  backlogOverflowed: text(
+    'The writes cannot be listed, because {0} wrote more than its replication backlog holds (repl-backlog-size).',
+  ),
+  mayLackWrites: text('{1} may have taken over without writes that {0} had acknowledged'),
   keptInBackup: text('{0}; the backup "{1}" has its data'),
   lostInCrash: text('{2} took over without {1} that {0} had acknowledged'),
   mayBeLostInCrash: text('{0} failed while clients wrote; whether its last writes reached {1} is unknown'),
@@ -146,6 +155,9 @@ const EVENT_TEXTS = {
   ),
   causeCrash: text(
     'Replication is asynchronous: {0} acknowledged writes without waiting for {1}, which was promoted with what it had received.',
+  ),
+  causeSplitCrash: text(
+    '{0} accepted writes that could not reach {1}, because it was cut off or had been replaced (a split brain). Then it stopped.',
   ),
   causeStale: text(
     '{0} loaded an older snapshot and stayed master, so no replica could keep the later writes.',

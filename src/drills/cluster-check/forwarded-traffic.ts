@@ -1,5 +1,5 @@
-import type { KeyPositions } from '../../core/model/parse/key-positions';
 import { type Bytes, keyName, stemOf, strayKey } from '../../core/model/slots/key-names';
+import type { KeyPositions } from '../../core/model/slots/key-positions';
 import type { ConnectionListener, ForwardedCommand, ForwardedReply } from '../programs/exchange';
 import type { Incident, RefusedCommand, Sender } from './finding';
 import { isHousekeeping } from './server-traffic';

@@ -1,8 +1,8 @@
 import type { Duplex } from 'node:stream';
 import { parseInfo } from '../../core/model/parse/info';
-import { type KeyPositions, keyPositions, keysOf, wordsOf } from '../../core/model/parse/key-positions';
 import type { SentCommand } from '../../core/model/parse/monitor';
 import type { Bytes } from '../../core/model/slots/key-names';
+import { type KeyPositions, keyPositions, keysOf, wordsOf } from '../../core/model/slots/key-positions';
 import { type MonitorEvent, MonitorParser } from '../../core/redis/command-feed';
 import { NodeConnection } from '../../core/redis/connection';
 import type { Target } from '../../core/redis/dial';

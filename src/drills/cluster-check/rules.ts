@@ -1,6 +1,6 @@
-import { callsScript, wordsOf } from '../../core/model/parse/key-positions';
 import type { SentCommand } from '../../core/model/parse/monitor';
 import { type Bytes, slotOf, strayKey } from '../../core/model/slots/key-names';
+import { callsScript, wordsOf } from '../../core/model/slots/key-positions';
 import type { Incident } from './finding';
 
 export type Breach = Omit<Incident, 'sender'>;

@@ -4,9 +4,9 @@ import {
   type ListedClient,
   OWN_CLIENT_NAME,
 } from '../../core/model/parse/client-list';
-import { callsScript, wordsOf } from '../../core/model/parse/key-positions';
 import { isSentinelHello, type SentCommand } from '../../core/model/parse/monitor';
 import { type Bytes, slotOf, strayKey } from '../../core/model/slots/key-names';
+import { callsScript, wordsOf } from '../../core/model/slots/key-positions';
 import { type Incident, isFlush, type Sender } from './finding';
 import { clientWithoutMulti } from './libraries';
 import { atomicBreachesOf, breachesOf, shownCommand } from './rules';

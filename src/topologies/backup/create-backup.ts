@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { removeNeverStarted } from '../../core/docker/containers/helper-container';
 import type { Engine } from '../../core/docker/engine';
 import { exec } from '../../core/docker/exec/exec';
-import { copyFile, fileSize, readBeginning } from '../../core/docker/files/files';
+import { copyFile, fileSize, putFiles, readBeginning } from '../../core/docker/files/files';
 import { LABEL } from '../../core/docker/labels';
 import {
   createVolume,
@@ -11,7 +11,7 @@ import {
   removeVolume,
 } from '../../core/docker/volumes/volumes';
 import type { Backup, BackupShard } from '../../core/model/backup';
-import { peersOf } from '../../core/model/cluster-facts';
+import { peersOf, slotsOfShard } from '../../core/model/cluster-facts';
 import {
   causedBy,
   errorMessage,
@@ -21,6 +21,7 @@ import {
   warnOf,
 } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
+import { type OwnWrites, summarize } from '../../core/model/losses/own-writes';
 import type { OperationContext } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -28,7 +29,9 @@ import { containerOf, observedRole } from '../../core/model/topology';
 import type { NodeControl, ServerAccess, TopologyReader } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { filesLabels, recordLabels } from '../../core/stored/backup-record';
+import { writeListFile } from '../../core/stored/write-list-file';
 import { intendedSpec } from '../export/current-spec';
+import { readOwnWrites } from '../lost-writes/read-own-writes';
 import { explained, ownConnection } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
 import { LOADED_MS, type TemporaryServer } from '../servers/temporary-server';
@@ -79,7 +82,8 @@ export async function createBackup(
   const id = randomUUID();
   try {
     const shards = await copyDumpFiles(monitor, engine, masters, { id, name: name.trim() }, operation);
-    const created = describe(masters, { id, name: name.trim(), at: monitor.now(), shards });
+    const ownWrites = only?.ownWrites && summarize(only.ownWrites);
+    const created = describe(masters, { id, name: name.trim(), at: monitor.now(), shards, ownWrites });
     // Created last: a backup without its record is unfinished.
     await createVolume(
       engine,
@@ -102,8 +106,8 @@ export async function createBackup(
 }
 
 /**
- * Backs up one node before its data is replaced.
- * @param options `standIn` for a stopped node: a temporary server that has loaded its files
+ * Backs up one node before its data is replaced. The backup of a paused master also lists the writes that other nodes lack.
+ * @param options `standIn` for a stopped node: a temporary server that has loaded its files. `ownWrites` if they have been read
  * @throws Failure, Cancelled
  */
 export async function backUpNode(
@@ -111,7 +115,7 @@ export async function backUpNode(
   topology: TopologySnapshot,
   node: NodeSnapshot,
   operation: OperationContext,
-  { standIn, isPaused }: Pick<Sources, 'standIn' | 'isPaused'> = {},
+  { standIn, isPaused, ownWrites }: Pick<Sources, 'standIn' | 'isPaused' | 'ownWrites'> = {},
 ): Promise<Backup> {
   const { saved } = await listBackups(await monitor.connect(), operation.signal);
   const name = nameBeforeRestore(node.name, monitor.now(), saved);
@@ -121,6 +125,11 @@ export async function backUpNode(
     masters: [source],
     standIn,
     isPaused,
+    ownWrites:
+      ownWrites ??
+      (isPaused && !standIn
+        ? await readOwnWrites({ monitor, topology, operation }, node, { isPaused })
+        : undefined),
   });
 }
 
@@ -129,6 +138,8 @@ interface Sources extends DataMasters {
   readonly standIn?: TemporaryServer | undefined;
   /** The caller has paused their writes, which must stay so. */
   readonly isPaused?: boolean | undefined;
+  /** The writes of the only node that other nodes lack. */
+  readonly ownWrites?: OwnWrites | undefined;
   /** Opens a connection that can read the data, while the usual login cannot. */
   readonly connect?: (node: NodeSnapshot) => NodeConnection;
 }
@@ -152,7 +163,7 @@ async function refusesWrites(monitor: ServerAccess, { id, name }: NodeSnapshot):
 
 function describe(
   { topology, masters }: DataMasters,
-  about: Pick<Backup, 'id' | 'name' | 'at' | 'shards'>,
+  about: Pick<Backup, 'id' | 'name' | 'at' | 'shards' | 'ownWrites'>,
 ): Backup {
   const answer = masters[0]?.answer;
   const server = answer?.kind === 'data' ? `${answer.server.product} ${answer.server.version}` : '';
@@ -173,7 +184,7 @@ const countSlotOwners = (node: NodeSnapshot): number =>
 async function copyDumpFiles(
   monitor: ServerAccess,
   engine: Engine,
-  { topology, masters, standIn, isPaused, connect }: Sources,
+  { topology, masters, standIn, isPaused, ownWrites, connect }: Sources,
   { id, name }: Pick<Backup, 'id' | 'name'>,
   operation: OperationContext,
 ): Promise<BackupShard[]> {
@@ -224,12 +235,14 @@ async function copyDumpFiles(
         await exec(engine, helperId, ['mv', shardPath(file, i), shardPath({ file: DUMP_FILE }, i)]);
       const limit = master.answer.kind === 'data' ? master.answer.server.maxMemory : undefined;
       const foreignSlots = foreign[i] ?? [];
+      const slots = masters.length === 1 ? slotsOfShard(master) : [];
       return {
         node: master.name,
         file: DUMP_FILE,
         keys: begun[i] ?? 0,
         bytes,
         limit,
+        ...(slots.length > 0 && { slots }),
         ...(foreignSlots.length > 0 && { foreignSlots }),
       };
     };
@@ -249,6 +262,8 @@ async function copyDumpFiles(
       const image = await imageOf(engine, masters, 'newest');
       return withVolume(engine, { image, volume, newShards: masters.length }, signal, async (helperId) => {
         const shards = await settleAll(masters.map((master, i) => copy(helperId, master, i)));
+        if (ownWrites)
+          await putFiles(engine, helperId, SAVED_DIR, [await writeListFile(ownWrites.writes)], { signal });
         await readBack(helperId, image, shards);
         return shards;
       });

@@ -3,19 +3,70 @@ import type { WriteCount } from '../format';
 /** Data that a master had acknowledged, and that its topology no longer serves. Nodes are given by id. */
 export type DataLoss = {
   readonly node: string;
-  /** The replication id under which it was written. */
+  /** The replication id under which it was written. A stream is lost only once, so this identifies the loss. */
   readonly stream: string;
-  /** When it was noticed, ms since 1970. */
+  /** When it happened, or else when it was noticed, ms since 1970. */
   readonly at: number;
 } & (
-  | {
-      /** It went on as master beside `heir`, and has copied that now. `backup` names one that has the writes. */
+  | ({
+      /** It went on as master beside `heir`, and has copied that now. */
       readonly kind: 'discarded';
-      readonly heir: string;
-      readonly writes: WriteCount;
-      readonly backup?: string | undefined;
-    }
-  | { readonly kind: 'crashed'; readonly heir: string; readonly writes: WriteCount }
+      /** Set if the backup lists the writes: those after this replication offset are the lost ones. */
+      readonly listedAfter?: number | undefined;
+      /** Set if there is no list because the writes did not fit into the backlog. */
+      readonly hasOverflowed?: boolean | undefined;
+      /** Whether SENTINEL FAILOVER replaced it while it worked. */
+      readonly wasRequested?: boolean | undefined;
+    } & Takeover)
+  | ({
+      readonly kind: 'crashed';
+      /** Set if its writes could not reach `heir` before that, because it was cut off or had been replaced. */
+      readonly wasSplit?: boolean | undefined;
+    } & Takeover)
   | { readonly kind: 'restartedStale'; readonly writes: WriteCount }
   | { readonly kind: 'restartedEmpty'; readonly keys: number; readonly isEverywhere: boolean }
 );
+
+interface Takeover {
+  readonly heir: string;
+  readonly writes: WriteCount;
+  /** Set if only the size of the lost part of the replication stream is known. `writes` then only says whether it had any. */
+  readonly bytes?: number | undefined;
+  /** The name of a backup of the node's data. */
+  readonly backup?: string | undefined;
+}
+
+export const isCertain = (loss: DataLoss): boolean => loss.kind === 'restartedEmpty' || loss.writes.least > 0;
+
+export const backupOf = (loss: DataLoss): string | undefined => ('heir' in loss ? loss.backup : undefined);
+
+/** Whether it is the proof that a replaced master had no writes of its own. */
+export const isNothing = (loss: DataLoss): boolean =>
+  loss.kind !== 'restartedEmpty' && loss.writes.most === 0;
+
+/** How well the writes are counted: from the backlog, by polling, as a size in the logs, or not at all. */
+function precisionOf(loss: DataLoss): number {
+  if (isNothing(loss) || (loss.kind === 'discarded' && loss.listedAfter !== undefined)) return 4;
+  const isSize = 'bytes' in loss && loss.bytes !== undefined;
+  if (isCertain(loss)) return isSize ? 2 : 3;
+  return isSize ? 1 : 0;
+}
+
+/** Higher for the account of a loss that says more. */
+export function knowledgeOf(loss: DataLoss): number {
+  const facts = loss.kind === 'discarded' ? [true, loss.hasOverflowed, loss.wasRequested] : [];
+  return precisionOf(loss) * 10 + [...facts, backupOf(loss)].filter(Boolean).length;
+}
+
+/** Unites two accounts of the same loss. */
+export function mergeLosses(known: DataLoss, found: DataLoss): DataLoss {
+  const [better, other] = precisionOf(found) > precisionOf(known) ? [found, known] : [known, found];
+  if (!('heir' in better && 'heir' in other)) return { ...better, at: known.at };
+  const { writes, bytes } = better;
+  const united = { at: known.at, writes, bytes, backup: better.backup ?? other.backup };
+  if (other.kind !== 'discarded') return { ...better, ...united };
+  // A master that was first taken for crashed has turned out to have gone on beside its heir.
+  if (better.kind !== 'discarded') return { ...other, ...united };
+  const hasOverflowed = better.hasOverflowed || other.hasOverflowed;
+  return { ...better, ...united, hasOverflowed, wasRequested: better.wasRequested || other.wasRequested };
+}

@@ -3,6 +3,7 @@ import type { Position } from '../copies/copy';
 import { forkOf } from '../copies/running-copy';
 import type { WriteCount } from '../format';
 import { isUp } from '../node-presence';
+import { areSeparated } from '../observed/partition';
 import type { DataAnswer, NodeSnapshot, TopologySnapshot, WriteCounters } from '../snapshot';
 import { dataNodes, sentinelsMaster } from '../topology';
 import type { DataLoss } from './data-loss';
@@ -20,6 +21,8 @@ interface Stream {
   reply: DataAnswer;
   counters: WriteCounters;
   hadReplicas: boolean;
+  /** Whether a partition separated it from other nodes at its last reply. */
+  isCutOff?: boolean;
   /** The two replies between which it last wrote. */
   wrote?: readonly [after: number, before: number];
   /** For how long we have not polled the topology since the last reply, ms. */
@@ -31,6 +34,8 @@ interface Stream {
   /** Set once it has copied another master: when, which stream, and how many writes it may have run unseen before. */
   copied?: { readonly at: number; readonly id: string; readonly isFull: boolean; readonly unseen: number };
 }
+
+type Crash = Extract<DataLoss, { kind: 'crashed' }>;
 
 interface Heir {
   readonly stream: Stream;
@@ -69,6 +74,13 @@ const countOf = ({ least, most }: WriteCount): WriteCount =>
 const writesWithout = ({ stream, offset }: Heir, { history }: Stream) =>
   history.after(offset, stream.followed);
 
+/** The name of the newest backup that was made of a node since a time. */
+const backupOfNode = (backups: readonly Backup[], node: string, since: number): string | undefined =>
+  backups.find(
+    ({ at, topology, shards }) =>
+      at >= since && shards.some((shard) => `${topology.id}/${shard.node}` === node),
+  )?.name;
+
 function exitOf(node: NodeSnapshot): Stream['exit'] {
   const { container, answer } = node;
   if (!container) return answer.kind === 'unreachable' && answer.reason === 'refused' ? 'unknown' : undefined;
@@ -77,8 +89,8 @@ function exitOf(node: NodeSnapshot): Stream['exit'] {
 }
 
 /**
- * Finds the acknowledged writes that the masters of one topology lose, from their replies to polling. A promoted replica
- * tells the offset at which it left its master's stream, so whatever that master wrote beyond it is lost.
+ * Counts a replaced master's writes while it runs, and remembers from polling what the servers no longer know afterwards: how
+ * many writes a discarded stream had, and what a master had before it crashed. activity/find-losses.ts asks them the rest.
  */
 export class LossWatch {
   /** The present stream of each node. */
@@ -87,6 +99,8 @@ export class LossWatch {
   readonly #ended = new Set<Stream>();
   /** The masters that another node has taken over from while they were down. */
   readonly #replaced = new Set<string>();
+  /** By node id, the losses of crashed masters that have not copied their heirs yet. A start may still back them up. */
+  readonly #crashes = new Map<string, Crash>();
   #polledAt: number | undefined;
 
   /**
@@ -102,20 +116,39 @@ export class LossWatch {
     const running = snapshot.activities?.filter(({ endedAt }) => endedAt === undefined) ?? [];
     const replacesData = running.some(({ effects }) => effects.loads || effects.removesAll);
     if (replacesData || snapshot.unfinishedRestore || snapshot.state === 'creating') {
-      for (const known of [this.#streams, this.#ended, this.#replaced]) known.clear();
+      for (const known of [this.#streams, this.#ended, this.#replaced, this.#crashes]) known.clear();
       return { losses: [], soleWrites: new Map() };
     }
     const pause = now - (this.#polledAt ?? now);
     if (isPoll) this.#polledAt = now;
     if (pause > PAUSE_MS)
       for (const stream of this.#streams.values()) if (!stream.exit) stream.unwatchedMs = pause;
-    for (const node of snapshot.nodes) this.#follow(node, now);
+    for (const node of snapshot.nodes) {
+      this.#follow(node, now);
+      const stream = this.#streams.get(node.id);
+      if (stream && !stream.exit && node.answer.kind === 'data')
+        stream.isCutOff = dataNodes(snapshot).some(
+          (other) => other.shard === node.shard && areSeparated(snapshot, node, other),
+        );
+    }
     if (!isPoll) this.#dropAbsent(snapshot);
     const soleWrites = this.#soleWrites(snapshot);
     // An operation passes through states that look like a loss, and may yet make a backup.
-    const losses =
-      running.length > 0 ? [] : [...this.#ended].flatMap((one) => this.#judge(one, snapshot, circumstances));
-    return { losses, soleWrites };
+    if (running.length > 0) return { losses: [], soleWrites };
+    const losses = [...this.#ended].flatMap((one) => this.#judge(one, snapshot, circumstances));
+    return { losses: [...losses, ...this.#backedUpCrashes(circumstances)], soleWrites };
+  }
+
+  /** Reports the loss of a crashed master once more if its data was backed up before it copied its heir. */
+  #backedUpCrashes({ backups }: Circumstances): DataLoss[] {
+    return [...this.#crashes.values()].flatMap((crash) => {
+      const backup = backupOfNode(backups, crash.node, crash.at);
+      const present = this.#streams.get(crash.node);
+      const replication = present?.id === crash.stream ? undefined : present?.reply.replication;
+      if (backup || (replication?.role === 'replica' && replication.link === 'up'))
+        this.#crashes.delete(crash.node);
+      return backup ? [{ ...crash, backup }] : [];
+    });
   }
 
   #follow(node: NodeSnapshot, now: number): void {
@@ -216,6 +249,7 @@ export class LossWatch {
       : this.#afterExit(stream, snapshot, circumstances);
     if (verdict === 'open') return [];
     this.#ended.delete(stream);
+    if (verdict?.kind === 'crashed') this.#crashes.set(verdict.node, verdict);
     return verdict ? [verdict] : [];
   }
 
@@ -243,13 +277,9 @@ export class LossWatch {
       const isInDoubt = isUnseen || (heir && seen.most > 0 && Number.isFinite(seen.most));
       if (!isInDoubt || isOurs || !copied.isFull || stream.unwatchedMs > 0) return undefined;
     }
-    const backup = backups.find(
-      ({ at, topology, shards }) =>
-        wrote && at >= wrote[0] && shards.some((shard) => `${topology.id}/${shard.node}` === node),
-    );
     const writes = countOf({ least: seen.least, most: seen.most + copied.unseen });
     const loss = { node, stream: stream.id, at: copied.at, heir: successor.node, writes };
-    return { kind: 'discarded', ...loss, backup: backup?.name };
+    return { kind: 'discarded', ...loss, backup: wrote && backupOfNode(backups, node, wrote[0]) };
   }
 
   /** A master's process is gone. What it wrote after its last reply is unknown. */
@@ -271,7 +301,13 @@ export class LossWatch {
       const isInDoubt =
         stream.exit !== 'clean' && isWriting(stream) && !drills.some((one) => one.node === node);
       return least > 0 || isInDoubt
-        ? { kind: 'crashed', ...loss, heir: heir.stream.node, writes: { least } }
+        ? {
+            kind: 'crashed',
+            ...loss,
+            heir: heir.stream.node,
+            writes: { least },
+            wasSplit: stream.isCutOff || stream.heir !== undefined,
+          }
         : undefined;
     }
     const restarted = this.#streams.get(node);

@@ -127,12 +127,19 @@ function canEvict(info: Info, keys: number): boolean {
   );
 }
 
+/**
+ * The port that we announce while we read a master's backlog. No address has it, so a sentinel that sees it in INFO learns of
+ * no replica (sentinel.c, createSentinelAddr).
+ */
+export const BACKLOG_READER_PORT = 65536;
+
 function replicasSeen(info: Info): ReplicaSeen[] {
   const seen: ReplicaSeen[] = [];
   for (let i = 0; ; i++) {
     const line = info.get(`slave${i}`);
     if (line === undefined) return seen;
     const parts = namedValues(line, ',');
+    if (Number(parts.get('port')) === BACKLOG_READER_PORT) continue;
     seen.push({
       ip: parts.get('ip') ?? '',
       port: Number(parts.get('port') ?? 0),

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { lossEvent } from '../../../../src/core/activity/loss-event';
+import { lossEntry } from '../../../../src/core/activity/loss-entry';
 import { Timeline } from '../../../../src/core/activity/timeline';
 import type { FailoverPart } from '../../../../src/core/activity/timeline-event';
 import { text } from '../../../../src/core/model/text';
-import { isKeptEntry } from '../../../../src/core/stored/activity';
+import { entryAlone, isKeptEntry } from '../../../../src/core/stored/activity';
 import { packRecords, unpackRecords } from '../../../../src/core/stored/records';
 
 const stored = (timeline: Timeline) => unpackRecords(packRecords(timeline.kept()) ?? '', isKeptEntry) ?? [];
@@ -21,7 +21,7 @@ test('a loss that one window has seen waits in the next, and stays dismissed in 
     keys: 5,
     isEverywhere: true,
   } as const;
-  first.add(lossEvent(loss, 'replication', false));
+  first.join([entryAlone(lossEntry(loss, 'replication'))]);
   second.join(stored(first));
   expect(marks(second)).toEqual(['new']);
   second.dismiss(second.latest(1).map(({ id }) => id));

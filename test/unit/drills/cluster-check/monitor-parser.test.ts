@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { wordsOf } from '../../../../src/core/model/parse/key-positions';
+import { wordsOf } from '../../../../src/core/model/slots/key-positions';
 import { MonitorParser } from '../../../../src/core/redis/command-feed';
 
 const CLIENT = `id=7 addr=h:1 flags=N name=${'n'.repeat(80)}\n`;

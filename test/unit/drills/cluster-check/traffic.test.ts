@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { markdownText } from '../../../../src/core/document';
-import { keyPositions, keysOf } from '../../../../src/core/model/parse/key-positions';
+import { keyPositions, keysOf } from '../../../../src/core/model/slots/key-positions';
 import { render } from '../../../../src/core/model/text';
 import { fixesOf } from '../../../../src/drills/cluster-check/advice';
 import { checkSummary, clusterCheckReport } from '../../../../src/drills/cluster-check/cluster-check-report';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { lossEvent } from '../../../../../src/core/activity/loss-event';
+import { lossEntry } from '../../../../../src/core/activity/loss-entry';
 import type { Backup } from '../../../../../src/core/model/backup';
 import { describeWrites } from '../../../../../src/core/model/format';
 import type { DataLoss } from '../../../../../src/core/model/losses/data-loss';
@@ -109,7 +109,7 @@ function write(seconds: number, perSecond: number, ...servers: Server[]): void {
   }
 }
 
-const told = (): string[] => losses.map((loss) => render(lossEvent(loss, 'sentinel', false).what));
+const told = (): string[] => losses.map((loss) => render(lossEntry(loss, 'sentinel').what));
 const soleWrites = () => store.get('t')?.nodes[0]?.soleWrites;
 const begin = (effects: Effects) => store.activities.begin('t', text('Working'), effects);
 
@@ -201,7 +201,7 @@ describe('a master that goes on beside its heir', () => {
     expect(told()).toEqual([
       'n0 discarded 300 writes that it had acknowledged; the backup "n0 before" has its data',
     ]);
-    expect(losses.map((loss) => lossEvent(loss, 'sentinel', false).loss)).toEqual(['new']);
+    expect(losses.map((loss) => lossEntry(loss, 'sentinel').loss)).toEqual(['new']);
   });
 
   test('a detached replica loses its own writes when it follows again, and its master none', () => {

@@ -1,6 +1,6 @@
-import type { Bytes } from '../slots/key-names';
+import type { SentCommand } from '../parse/monitor';
 import { itemsIn } from '../util/json';
-import type { SentCommand } from './monitor';
+import type { Bytes } from './key-names';
 
 export type CommandWords = Pick<SentCommand, 'name' | 'length' | 'word'>;
 

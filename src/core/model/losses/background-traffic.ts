@@ -1,0 +1,144 @@
+/**
+ * Tells from the size of a discarded part of a replication stream whether it had writes. An idle master sends only pings and the
+ * hello messages of sentinels, whose sizes and rates are known.
+ */
+
+import { commandCounts } from '../parse/client-list';
+import type { Info } from '../parse/info';
+import type { TopologySnapshot } from '../snapshot';
+import { hostOf, sentinelNodes, viewsOf } from '../topology';
+
+export type WritesInRange = 'none' | 'possible' | 'certain';
+
+export interface RangeFacts {
+  readonly bytes: number;
+  /** From when the heir noticed that its link was gone until the range ended. */
+  readonly seconds: number;
+  /** `repl-ping-replica-period` */
+  readonly pingSeconds: number;
+  /** The reply of the master that wrote the range to INFO ALL; undefined if it has restarted since, or does not respond. */
+  readonly info: Info | undefined;
+}
+
+const PING_BYTES = 14;
+
+/** Nothing, one SELECT, or the REPLCONF GETACK of a WAIT or a shutdown. */
+const EXTRA_BYTES = [0, 23, 37] as const;
+
+const HELLO_SECONDS = 2;
+
+/** The PUBLISH of a hello message without its two addresses, two epochs and the master's name (sentinel.c, sentinelSendHello). */
+const HELLO_FRAME_BYTES = 49 + 40 + 7;
+
+/** A link can be silent for this long before the replica notices (`repl-timeout`). */
+const REPL_TIMEOUT_SECONDS = 60;
+
+const DEFAULT_NODE_TIMEOUT_MS = 15_000;
+
+/** If messages differ in size, their sums soon cover every number. Up to this many bytes of doubt, a match still means something. */
+const MAX_SPREAD_BYTES = 6;
+
+/** The deletion of an expired or evicted key is assumed to be no larger. */
+const DELETION_BYTES = 300;
+
+interface Background {
+  readonly pings: number;
+  readonly hellos: number;
+  readonly helloBytes: readonly [least: number, most: number];
+}
+
+export function writesInRange(topology: TopologySnapshot, facts: RangeFacts): WritesInRange {
+  const { bytes, seconds, info } = facts;
+  const usual = backgroundOf(topology, facts, seconds + detectionSeconds(topology));
+  const utmost = backgroundOf(
+    topology,
+    facts,
+    seconds + Math.max(REPL_TIMEOUT_SECONDS, detectionSeconds(topology)),
+  );
+  if (addsUpTo(bytes, usual, MAX_SPREAD_BYTES)) return 'none';
+  if (!info || hasOtherPublishers(info, sentinelNodes(topology).length)) return 'possible';
+  const deletions = ['expired_keys', 'expired_subkeys', 'evicted_keys'].map((field) =>
+    Number(info.get(field) ?? 0),
+  );
+  const deletionBytes = deletions.reduce((sum, count) => sum + count * DELETION_BYTES, 0);
+  // One digit that we have miscounted in a hello message must not turn into a verdict.
+  const isWithinUsual = (usual.hellos > 0 || deletionBytes > 0) && bytes <= mostBytes(usual) + deletionBytes;
+  return isWithinUsual || addsUpTo(bytes, utmost, Number.POSITIVE_INFINITY) ? 'possible' : 'certain';
+}
+
+/** How long a master is silent before it is replaced, with a margin for the election. */
+function detectionSeconds({ nodes, spec }: TopologySnapshot): number {
+  const timeoutsMs = nodes.flatMap(viewsOf).map(({ downAfterMs }) => downAfterMs);
+  return (
+    Math.max(
+      ...(timeoutsMs.length > 0
+        ? timeoutsMs
+        : [spec?.shape === 'cluster' ? spec.nodeTimeoutMs : DEFAULT_NODE_TIMEOUT_MS]),
+    ) /
+      1000 +
+    3
+  );
+}
+
+function backgroundOf(topology: TopologySnapshot, { pingSeconds }: RangeFacts, seconds: number): Background {
+  return {
+    pings: Math.floor(seconds / pingSeconds) + 1,
+    // After a failover, each sentinel sends one ahead of time.
+    hellos: sentinelNodes(topology).length * (Math.floor(seconds / HELLO_SECONDS) + 2),
+    helloBytes: helloBytesOf(topology),
+  };
+}
+
+function helloBytesOf(topology: TopologySnapshot): Background['helloBytes'] {
+  const views = topology.nodes.flatMap(viewsOf);
+  const peers = views.flatMap(({ otherSentinels }) => otherSentinels);
+  const sentinels =
+    peers.length > 0 ? peers : sentinelNodes(topology).map((node) => ({ ip: hostOf(node), port: node.port }));
+  const parts = [
+    sentinels.map(({ ip, port }) => `${ip}${port}`),
+    views.flatMap((view) => [
+      `${view.masterIp}${view.masterPort}`,
+      ...view.replicas.map(({ ip, port }) => `${ip}${port}`),
+    ]),
+    views.map(({ masterName }) => masterName),
+    // The epochs before and after the failover. Failed elections raise only the first of the two.
+    views.flatMap(({ configEpoch }) => [
+      `${configEpoch + 3}${configEpoch}`,
+      `${Math.max(0, configEpoch - 1)}`.repeat(2),
+    ]),
+  ].map((texts) => texts.map((one) => Buffer.byteLength(one)));
+  const sizeWith = (pick: (...lengths: number[]) => number): number => {
+    const size = parts.reduce((sum, lengths) => sum + pick(...lengths), HELLO_FRAME_BYTES);
+    // From 100 bytes on, the length of the message has three digits.
+    return size - 49 >= 100 ? size + 1 : size;
+  };
+  // Without a reply from any sentinel, the size can be anything that is usual.
+  return views.length > 0 ? [sizeWith(Math.min), sizeWith(Math.max)] : [120, 300];
+}
+
+const mostBytes = ({ pings, hellos, helloBytes: [, most] }: Background): number =>
+  pings * PING_BYTES + hellos * most + Math.max(...EXTRA_BYTES);
+
+function addsUpTo(bytes: number, background: Background, maxSpread: number): boolean {
+  const [least, most] = background.helloBytes;
+  for (let pings = 0; pings <= background.pings && pings * PING_BYTES <= bytes; pings++)
+    for (const extra of EXTRA_BYTES) {
+      const rest = bytes - pings * PING_BYTES - extra;
+      const hellos = Math.ceil(rest / most);
+      if (
+        rest >= 0 &&
+        hellos <= background.hellos &&
+        hellos * least <= rest &&
+        hellos * (most - least) <= maxSpread
+      )
+        return true;
+    }
+  return false;
+}
+
+/** Messages are replicated too, except in a cluster. A replica gets each hello message twice: directly, and from its master. */
+function hasOtherPublishers(info: Info, sentinels: number): boolean {
+  const calls = (command: string): number => commandCounts(info).get(command)?.done ?? 0;
+  const hellos = sentinels * (2 * (Number(info.get('uptime_in_seconds')) / HELLO_SECONDS) + 10);
+  return info.get('cluster_enabled') !== '1' && calls('publish') + calls('spublish') > hellos;
+}

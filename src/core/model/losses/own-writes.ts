@@ -1,0 +1,51 @@
+/** The writes that a master has, and that other nodes lack. They are read from its replication backlog. */
+
+import type { OwnWritesSummary } from '../backup';
+import type { Bytes } from '../slots/key-names';
+import type { CommandWords } from '../slots/key-positions';
+
+/** A write as it was replicated, which is its effect: a script appears as the commands that it ran. */
+export interface ReplicatedWrite {
+  /** The replication offset of its last byte. */
+  readonly offset: number;
+  /** Undefined if the server uses several, and the part of the stream that was read does not say which. */
+  readonly database: number | undefined;
+  /** In capitals. */
+  readonly command: string;
+  readonly keys: readonly Bytes[];
+}
+
+export interface OwnWrites extends OwnWritesSummary {
+  /** In order, from the lowest offset that has a count. */
+  readonly writes: readonly ReplicatedWrite[];
+}
+
+export const summarize = ({ end, after, overflowedBacklog }: OwnWrites): OwnWritesSummary => ({
+  end,
+  after,
+  overflowedBacklog,
+});
+
+/** How many writes a node lacks; undefined if the backlog does not tell. */
+export const countOwnWrites = (own: OwnWritesSummary | undefined, nodeId: string): number | undefined =>
+  own?.after.find(({ node }) => node === nodeId)?.count;
+
+/** What a master replicates besides writes. */
+const NOT_WRITES: ReadonlySet<string> = new Set(
+  'CLUSTER EXEC MULTI PING PUBLISH REPLCONF SCRIPT SELECT SPUBLISH'.split(' '),
+);
+
+export const isWrite = ({ name }: CommandWords): boolean => !NOT_WRITES.has(name);
+
+/** A server replicates the expiry of a key in exactly this form, which a client can send too. */
+export const looksLikeExpiry = ({ length, word }: CommandWords): boolean =>
+  length === 2 && (word(0) === 'DEL' || word(0) === 'UNLINK');
+
+/** When the key of a replicated command expires, in ms since 1970; undefined if the command sets no such time. */
+export function expiryIn({ name, length, word }: CommandWords): number | undefined {
+  if (name === 'PEXPIREAT' || name === 'RESTORE') return Number(word(2)) || undefined;
+  if (name !== 'SET') return undefined;
+  // Redis 6.2 replicates the time that is left, which counts as passed.
+  for (let i = 3; i < length - 1; i++) if (/^PX(AT)?$/i.test(word(i))) return Number(word(i + 1));
+  return undefined;
+}

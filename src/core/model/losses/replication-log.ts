@@ -1,0 +1,116 @@
+/** What a server's log tells of its replication streams. Times are the server's, in ms since 1970. */
+
+import type { Position } from '../copies/copy';
+import type { LogEntry } from '../observed/evidence';
+import type { TopologySnapshot } from '../snapshot';
+import { type Fork, forksInReplies } from './stream-forks';
+
+export interface Promotion extends Omit<Fork, 'node'> {
+  readonly at: number;
+  /** When it noticed that the link to its master was gone, which may be long after it last heard from that. */
+  readonly linkLostAt: number;
+  /** The host and port of that master. */
+  readonly master: readonly [host: string, port: number] | undefined;
+  /** In a cluster, CLUSTER RESET starts a new stream too, but empties the node. */
+  readonly isClusterFailover: boolean;
+}
+
+/** A request to continue from a position, which the server's master did not grant. */
+export interface FailedResync {
+  readonly at: number;
+  readonly position: Position;
+  /** Whether the server had been the master of that stream until then. */
+  readonly wasMaster: boolean;
+}
+
+/** Why a master did not grant it. */
+export type Refusal =
+  | { readonly kind: 'tooFar'; readonly askedOffset: number; readonly lastOffset: number }
+  | { readonly kind: 'otherId'; readonly askedId: string; readonly ownId: string };
+
+export interface ReplicationLog {
+  readonly promotions: readonly Promotion[];
+  readonly failedResyncs: readonly FailedResync[];
+  readonly refusals: readonly Refusal[];
+}
+
+/** By node id. */
+export type ReplicationLogs = ReadonlyMap<string, ReplicationLog>;
+
+/** From replication.c and cluster_legacy.c of Redis and Valkey. Their offsets are those of the next byte. */
+const LINES = {
+  promoted:
+    /^Setting secondary replication ID to (\w{40}), valid up to offset: (\d+)\. New replication ID is (\w{40})/,
+  elected: /^(?:Failover election won|Taking over the (?:master|primary))/,
+  connecting: /^(?:Connecting|Reconnecting) to (?:MASTER|PRIMARY) \[?([^\s\]]+)\]?:(\d+)/,
+  linked: /^Successful partial resynchronization|sync: Finished with success/,
+  linkLost: /^Connection with (?:master|primary) lost/,
+  demoted: /^Before turning into a replica/,
+  requested: /^Trying a partial resynchronization \(request (\w{40}):(\d+)\)/,
+  fullResync: /^Full resync from|PSYNC is not possible/,
+  tooFar: /Requested offset for second ID was (\d+), but I can reply up to (\d+)/,
+  otherId: /Replication ID mismatch \(Replica asked for '(\w{40})', my replication IDs are '(\w{40})'/,
+  started: /is starting oO0/,
+} as const;
+
+/** Finds the lines that matter among thousands, before they are parsed. */
+export const REPLICATION_LINE = new RegExp(
+  Object.values(LINES)
+    .map(({ source }) => source.replace(/^\^/, ''))
+    .join('|'),
+);
+
+export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLog {
+  const promotions: Promotion[] = [];
+  const failedResyncs: FailedResync[] = [];
+  const refusals: Refusal[] = [];
+  let master: Promotion['master'];
+  let linkLostAt: number | undefined;
+  let isElected = false;
+  let wasMaster = false;
+  let request: FailedResync | undefined;
+  for (const { at = 0, message } of entries) {
+    const fields = (line: RegExp): string[] | undefined => line.exec(message)?.slice(1);
+    const [parentId, until, newId] = fields(LINES.promoted) ?? [];
+    if (parentId && newId) {
+      const parent = { replicationId: parentId, offset: Number(until) - 1 };
+      promotions.push({
+        replicationId: newId,
+        parent,
+        at,
+        linkLostAt: linkLostAt ?? at,
+        master,
+        isClusterFailover: isElected,
+      });
+    }
+    const [requestedId, from] = fields(LINES.requested) ?? [];
+    if (requestedId)
+      request = { at, position: { replicationId: requestedId, offset: Number(from) - 1 }, wasMaster };
+    if (request && LINES.fullResync.test(message)) failedResyncs.push(request);
+    const [asked, last] = fields(LINES.tooFar) ?? [];
+    if (asked)
+      refusals.push({ kind: 'tooFar', askedOffset: Number(asked) - 1, lastOffset: Number(last) - 1 });
+    const [askedId, ownId] = fields(LINES.otherId) ?? [];
+    if (askedId && ownId) refusals.push({ kind: 'otherId', askedId, ownId });
+    const [host, port] = fields(LINES.connecting) ?? [];
+    if (host) master = [host, Number(port)];
+    if (LINES.linkLost.test(message)) linkLostAt ??= at;
+    isElected ||= LINES.elected.test(message);
+    wasMaster ||= LINES.demoted.test(message);
+    if (LINES.fullResync.test(message)) request = undefined;
+    if (parentId || LINES.linked.test(message) || LINES.started.test(message))
+      [linkLostAt, isElected, wasMaster, request] = [undefined, false, false, undefined];
+  }
+  return { promotions, failedResyncs, refusals };
+}
+
+/** The forks in the logs, and those in INFO of which the logs say nothing. */
+export function knownForks(topology: TopologySnapshot, logs: ReplicationLogs): (Fork & Partial<Promotion>)[] {
+  const logged = [...logs].flatMap(([node, { promotions }]) => promotions.map((one) => ({ ...one, node })));
+  const isLogged = (fork: Fork): boolean =>
+    logged.some(({ replicationId }) => replicationId === fork.replicationId);
+  return [
+    ...logged.filter(({ isClusterFailover }) => isClusterFailover || topology.shape !== 'cluster'),
+    ...forksInReplies(topology).filter((fork) => !isLogged(fork)),
+  ];
+}

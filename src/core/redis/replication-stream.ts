@@ -1,0 +1,136 @@
+import type { Duplex } from 'node:stream';
+import { BACKLOG_READER_PORT, type Info, parseInfo } from '../model/parse/info';
+import type { CommandWords } from '../model/slots/key-positions';
+import { timeLimits } from '../time-limits';
+import type { Target } from './dial';
+import { type Client, openClient } from './open-client';
+import { ConnectionLost, isReplyError, ServerError, within } from './reply';
+import { ProtocolError, parseInteger, Tokenizer } from './tokenizer';
+
+/** @param offset the replication offset of the command's last byte */
+export type OnCommand = (command: CommandWords, offset: number) => void;
+
+/** Values are not needed, so longer words are truncated. Keys are hardly ever this long. */
+const MAX_WORD_BYTES = 4096;
+
+const READ_TIMEOUT_MS = 120_000;
+
+const [ASTERISK, DOLLAR] = Buffer.from('*$');
+
+/** Parses the reply to PSYNC, and then the commands between two replication offsets. */
+export class ReplicationStreamParser extends Tokenizer {
+  #hasReply = false;
+  /** The replication offset of the byte before the current chunk. */
+  #chunkOffset = 0;
+  #words: string[] = [];
+  #wordCount = 0;
+  #isDone = false;
+
+  constructor(
+    private readonly after: number,
+    private readonly until: number,
+    private readonly onCommand: OnCommand,
+  ) {
+    super();
+  }
+
+  /** @returns whether the last command has arrived @throws ServerError if the server does not continue; ProtocolError */
+  read(chunk: Buffer): boolean {
+    this.push(chunk);
+    this.#chunkOffset += chunk.length;
+    return this.#isDone;
+  }
+
+  protected onLine(bytes: Buffer, start: number, end: number): void {
+    if (!this.#hasReply) {
+      const reply = bytes.toString('utf8', start + 1, end);
+      if (!reply.startsWith('CONTINUE')) throw new ServerError(reply);
+      this.#hasReply = true;
+      this.#chunkOffset = this.after - this.position;
+    } else if (bytes[start] === ASTERISK) this.#wordCount = parseInteger(bytes, start + 1, end);
+    else if (bytes[start] === DOLLAR && this.#wordCount > 0)
+      this.expectBulk(parseInteger(bytes, start + 1, end), true, MAX_WORD_BYTES);
+    else throw new ProtocolError('the replication stream does not continue with a command');
+  }
+
+  protected onBulk(word = ''): void {
+    const words = this.#words;
+    if (words.push(word) < this.#wordCount) return;
+    this.#words = [];
+    this.#wordCount = 0;
+    const offset = this.#chunkOffset + this.position;
+    const name = (words[0] ?? '').toUpperCase();
+    this.onCommand({ name, length: words.length, word: (index) => words[index] ?? '' }, offset);
+    this.#isDone = offset >= this.until;
+    if (this.#isDone) this.stop();
+  }
+}
+
+/** A connection that reads a master's replication backlog once, as a replica would after a break. */
+export class BacklogReader {
+  private constructor(private readonly client: Client) {}
+
+  /** @throws NoRoute, NoReply, ServerError */
+  static async open(target: Target): Promise<BacklogReader> {
+    const reader = new BacklogReader(await openClient(target, timeLimits.slowReply));
+    try {
+      await reader.#call('REPLCONF', 'listening-port', String(BACKLOG_READER_PORT));
+      return reader;
+    } catch (error) {
+      reader[Symbol.dispose]();
+      throw error;
+    }
+  }
+
+  /**
+   * Reads INFO while no write can push anything out of the backlog.
+   * @param pauseMs for how long to pause writes first; 0 if they are paused already
+   * @throws NoReply, ServerError
+   */
+  async readInfo(pauseMs: number): Promise<Info> {
+    // The pause is left to lapse, because CLIENT UNPAUSE would also end that of a heal.
+    if (pauseMs > 0) await this.#call('CLIENT', 'PAUSE', String(pauseMs), 'WRITE');
+    return parseInfo(String(await this.#call('INFO')));
+  }
+
+  /**
+   * The caller has seen that the backlog reaches back this far. Otherwise, the server would start a full synchronization.
+   * @throws NoReply, ServerError, ProtocolError
+   */
+  read(replicationId: string, after: number, until: number, onCommand: OnCommand): Promise<void> {
+    const { stream } = this.client;
+    const parser = new ReplicationStreamParser(after, until, onCommand);
+    const done = parseStream(stream, parser);
+    stream.write(`PSYNC ${replicationId} ${after + 1}\r\n`);
+    // The server counts this connection as a replica, so it is closed at once.
+    return within(READ_TIMEOUT_MS, done).finally(() => stream.destroy());
+  }
+
+  [Symbol.dispose](): void {
+    this.client.stream.destroy();
+  }
+
+  #call(name: string, ...args: string[]): Promise<unknown> {
+    return within(timeLimits.slowReply, this.client.redis.call(name, ...args)).catch((error: unknown) => {
+      if (isReplyError(error)) throw new ServerError(error.message);
+      throw this.client.stream.destroyed ? new ConnectionLost('connection lost', { cause: error }) : error;
+    });
+  }
+}
+
+/** Takes the stream away from the client library, which would take the commands for replies. */
+function parseStream(stream: Duplex, parser: ReplicationStreamParser): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const clientListeners = stream.listeners('data') as ((chunk: Buffer) => void)[];
+    stream.on('data', (chunk: Buffer) => {
+      try {
+        if (parser.read(chunk)) resolve();
+      } catch (error) {
+        parser.stop();
+        reject(error);
+      }
+    });
+    for (const listener of clientListeners) stream.off('data', listener);
+    stream.once('close', () => reject(new ConnectionLost('connection lost')));
+  });
+}

@@ -1,0 +1,28 @@
+/** The file in a backup's volume that lists the writes which only its master had. */
+
+import { promisify } from 'node:util';
+import { gunzip, gzip } from 'node:zlib';
+import type { TarFile } from '../docker/files/tar';
+import type { ReplicatedWrite } from '../model/losses/own-writes';
+import { isNumber, isString, listOf, objectWith, optional } from '../model/util/guards';
+import { parseJson } from '../model/util/json';
+
+export const WRITE_LIST_FILE = 'own-writes.json.gz';
+
+export async function writeListFile(writes: readonly ReplicatedWrite[]): Promise<TarFile> {
+  const content = await promisify(gzip)(JSON.stringify(writes), { level: 1 });
+  return { path: WRITE_LIST_FILE, content, mode: 0o600, uid: 0, gid: 0 };
+}
+
+const isWrite = objectWith<ReplicatedWrite>({
+  offset: isNumber,
+  database: optional(isNumber),
+  command: isString,
+  keys: listOf(isString),
+});
+
+/** Undefined if it is no such list. @throws Error if it is not compressed */
+export async function parseWriteList(content: Buffer): Promise<ReplicatedWrite[] | undefined> {
+  const writes = parseJson(String(await promisify(gunzip)(content)));
+  return Array.isArray(writes) && writes.every(isWrite) ? writes : undefined;
+}

@@ -1,0 +1,61 @@
+import { expiryIn, isWrite, looksLikeExpiry, type ReplicatedWrite } from '../../core/model/losses/own-writes';
+import { type CommandWords, type KeyPositions, keysOf, wordsOf } from '../../core/model/slots/key-positions';
+
+/** A write whose keys only COMMAND GETKEYS can tell. */
+export interface UnresolvedWrite {
+  readonly write: { keys: ReplicatedWrite['keys'] };
+  readonly words: readonly string[];
+}
+
+/** Collects the writes of a replication stream. It keeps their keys, and none of their values. */
+export class WriteList {
+  readonly writes: ReplicatedWrite[] = [];
+  readonly unresolved: UnresolvedWrite[] = [];
+  /** Deletions of keys that are older than this part of the stream. Each may be an expiry. */
+  readonly possibleExpiries: ReplicatedWrite[] = [];
+  /** When each key that was written here expires, by database and key. */
+  readonly #expiries = new Map<string, number>();
+  #database: number | undefined;
+
+  /**
+   * @param hasExpiredKeys whether the server has ever expired a key
+   * @param now the server's time, in ms since 1970
+   * @param database the one that the stream is in until its first SELECT
+   */
+  constructor(
+    private readonly positions: KeyPositions,
+    private readonly hasExpiredKeys: boolean,
+    private readonly now: number,
+    database: number | undefined,
+  ) {
+    this.#database = database;
+  }
+
+  add(command: CommandWords, offset: number): void {
+    if (command.name === 'SELECT') this.#database = Number(command.word(1));
+    if (!isWrite(command)) return;
+    const keys = keysOf(command, this.positions);
+    const write = { offset, database: this.#database, command: command.name, keys: keys ?? [] };
+    if (!keys) this.unresolved.push({ write, words: wordsOf(command, 0) });
+    if (this.hasExpiredKeys && this.#trackExpiry(command, write)) return;
+    this.writes.push(write);
+  }
+
+  /** @returns whether the command is the expiry of a key, which no client has sent */
+  #trackExpiry(command: CommandWords, write: ReplicatedWrite): boolean {
+    const ids = write.keys.map((key) => `${write.database} ${key}`);
+    const [first = ''] = ids;
+    const known = this.#expiries.get(first);
+    if (looksLikeExpiry(command)) {
+      this.#expiries.set(first, Number.POSITIVE_INFINITY);
+      if (known === undefined) this.possibleExpiries.push(write);
+      return known !== undefined && known <= this.now;
+    }
+    const clearsExpiry = /^(?:M?SET|PERSIST)$/.test(command.name) && !/^KEEPTTL$/i.test(command.word(3));
+    for (const id of ids) {
+      const kept = clearsExpiry ? undefined : this.#expiries.get(id);
+      this.#expiries.set(id, expiryIn(command) ?? kept ?? Number.POSITIVE_INFINITY);
+    }
+    return false;
+  }
+}

@@ -12,6 +12,7 @@ export * as applyCommands from './topologies/apply';
 export { readLogin } from './topologies/arguments/password';
 export * as backupCommands from './topologies/backup';
 export * as connectCommands from './topologies/connect';
+export * as diffCommands from './topologies/diff';
 export * as exportCommands from './topologies/export';
 export * as failoverCommands from './topologies/failover';
 export * as lifecycleCommands from './topologies/lifecycle';

@@ -32,6 +32,7 @@ const FEATURES: readonly Feature[] = [
   ['traffic', other('trafficCommands')],
   ['drill', other('drillCommands')],
   ['backup backups restore import export-backup remove-backup', other('backupCommands')],
+  ['diff', other('diffCommands')],
   ['export', other('exportCommands')],
   ['explain report', other('reportCommands')],
   ['exercise', other('exerciseCommands')],

@@ -110,6 +110,7 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.removeBuiltInEngine': removeBuiltIn,
   'redisTopologyLab.exportCa': access.exportCa,
   'redisTopologyLab.saveData': backup.saveDataCommand,
+  'redisTopologyLab.compareBackup': backup.compareBackupCommand,
   'redisTopologyLab.restoreData': backup.restoreDataCommand,
   'redisTopologyLab.importData': backup.importDataCommand,
   'redisTopologyLab.exportBackup': backup.exportBackupCommand,

@@ -48,7 +48,8 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Back up and export:': {
     backup: 'back up the data of a topology',
     backups: 'list all backups',
-    restore: 'replace the data with a backup',
+    diff: 'show the keys that differ from a backup',
+    restore: 'bring back all data of a backup, or some keys',
     import: 'replace the data with RDB or append-only files',
     'export-backup': 'write a backup as RDB files',
     'remove-backup': 'delete backups',

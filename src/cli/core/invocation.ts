@@ -181,6 +181,7 @@ const ACTIVITIES: Readonly<Record<string, Activity>> = {
   traffic: 'sendTraffic',
   drill: 'drill',
   backup: 'backUp',
+  diff: 'restore',
   restore: 'restore',
   import: 'restore',
   export: 'export',

@@ -4,10 +4,13 @@ import type { Backup } from '../../core/model/backup';
 import { Failure } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
-import { backUpTopology, deleteBackups } from '../../topologies/backup/backup';
+import { text } from '../../core/model/text';
+import { backUpTopology, deleteBackups, type RestoreResult } from '../../topologies/backup/backup';
 import { suggestedBackupName, totalBytes, totalKeys } from '../../topologies/backup/backup-layout';
 import { exportBackup } from '../../topologies/backup/export-backup';
+import { isOneShard } from '../../topologies/backup/one-shard';
+import type { KeySelection } from '../../topologies/backup/partial-restore/choose-keys';
+import { proposeKeyRestore } from '../../topologies/backup/partial-restore/propose-key-restore';
 import {
   proposeImport,
   proposeRestore,
@@ -21,6 +24,12 @@ import { type Invocation, isAgreed, perform, READS } from '../core/invocation';
 import { ACCEPT_LOSS, changingCommand, example, sampleCommand, topologyCommand, YES } from '../core/options';
 import { say, table } from '../core/output';
 import { checked, showPlans } from '../core/plans';
+
+interface RestoreFlags {
+  readonly create?: true;
+  readonly missing?: true;
+  readonly match?: string;
+}
 
 export function addCommands(program: Command): void {
   topologyCommand(program, 'backup shop before-upgrade', 'back up the data of a topology on its engine')
@@ -38,20 +47,27 @@ export function addCommands(program: Command): void {
   changingCommand(
     program,
     'restore shop before-upgrade --yes',
-    'replace the data of a topology with a backup',
+    'replace the data of a topology with a backup, or bring back some of its keys',
   )
     .argument('<backup>', 'its name or id')
+    .option('--missing', 'only add the keys that the topology lacks; all others stay')
+    .option(
+      '--match <pattern>',
+      'only add or replace the keys that match this glob, such as "user:*"; with --missing, replace none',
+    )
     .addOption(
       new Option(
         '--create',
         'create the topology, like the one that the backup was taken from, but with a new password',
-      ).implies({
-        yes: true,
-      }),
+      )
+        .conflicts(['missing', 'match'])
+        .implies({
+          yes: true,
+        }),
     )
     .option(...YES)
     .option(...ACCEPT_LOSS)
-    .action((name: string, wanted: string, { create }: { create?: true }, command: Command) =>
+    .action((name: string, wanted: string, { create, missing, match }: RestoreFlags, command: Command) =>
       perform(command, name, async (invocation) => {
         const { app, login } = invocation;
         if (create && login)
@@ -59,6 +75,11 @@ export function addCommands(program: Command): void {
             next: text('To choose the password yourself, create the topology with “up”, then use “restore”.'),
           });
         const backup = selectBackup((await backupsOf(invocation)).saved, wanted);
+        if (missing || match !== undefined)
+          return restoreKeys(invocation, await topologyFor(invocation, name), backup, {
+            missing,
+            pattern: match,
+          });
         const proposal = create
           ? await proposeRestoreAsNew(app, name, backup)
           : await proposeRestore(app, await topologyFor(invocation, name), backup);
@@ -109,6 +130,7 @@ const plainBackup = (backup: Backup) => ({
   name: backup.name,
   topology: backup.topology.name,
   shape: backup.shape,
+  oneShard: isOneShard(backup),
   server: backup.server,
   createdAt: new Date(backup.at).toISOString(),
   keys: totalKeys(backup),
@@ -134,9 +156,9 @@ async function list(invocation: Invocation): Promise<void> {
     out.note(`If it was interrupted, delete it with: redis-topology-lab remove-backup ${id}`);
   }
   const backups = saved.map(plainBackup);
-  const rows = backups.map(({ name, topology, createdAt, keys, bytes }) => [
+  const rows = backups.map(({ name, topology, oneShard, createdAt, keys, bytes }) => [
     name,
-    topology,
+    oneShard ? `${topology} (one shard)` : topology,
     `${createdAt.slice(0, 19).replace('T', ' ')} UTC`,
     formatCount(keys),
     formatBytes(bytes),
@@ -155,7 +177,7 @@ async function list(invocation: Invocation): Promise<void> {
  */
 async function replaceData(
   invocation: Invocation,
-  proposal: Proposal<Text | { readonly what: Text }>,
+  proposal: Proposal<RestoreResult>,
   result: object,
   next: readonly string[] = [],
 ): Promise<boolean> {
@@ -164,9 +186,36 @@ async function replaceData(
     showPlans(invocation, await checked(invocation, proposal));
     return options.dryRun === true;
   }
-  const done = await proposal.run(operation);
-  const summary = say('what' in done ? done.what : done);
-  out.result({ ...result, summary }, [summary, ...next]);
+  const { what, safetyBackup } = await proposal.run(operation);
+  const summary = say(what);
+  out.result({ ...result, safetyBackup, summary }, [summary, ...next]);
+  return true;
+}
+
+/** @returns false without --yes, like {@link replaceData} */
+async function restoreKeys(
+  invocation: Invocation,
+  topology: TopologySnapshot,
+  backup: Backup,
+  selection: KeySelection,
+): Promise<boolean> {
+  const { app, out, operation, options } = invocation;
+  const proposal = await proposeKeyRestore(app, topology, backup, selection);
+  if (!isAgreed(invocation)) {
+    const { losses, ...plan } = await out.showSlowSteps(() => proposal.preview(operation));
+    const isRefused = losses.length > 0 && !options.acceptLoss;
+    const refusal = isRefused ? [text('This is refused without --accept-loss.')] : [];
+    showPlans(invocation, { ...plan, remarks: [...losses, ...refusal, ...plan.remarks] });
+    return options.dryRun === true;
+  }
+  const { added, replaced, skipped, changedSince, expired, safetyBackup, what } = await out.showSlowSteps(
+    () => proposal.run(operation),
+  );
+  const summary = say(what);
+  out.result(
+    { restored: backup.name, added, replaced, skipped, changedSince, expired, safetyBackup, summary },
+    summary,
+  );
   return true;
 }
 

@@ -1,5 +1,6 @@
+import type { Severity } from '../../core/activity/entry';
 import type { Backup, BackupShard } from '../../core/model/backup';
-import { type Text, text } from '../../core/model/text';
+import { joinTexts, type Text, text } from '../../core/model/text';
 import { freeName } from '../../core/model/validate-spec';
 
 const MAX_NAME_LENGTH = 100;
@@ -13,13 +14,25 @@ export function backupNameProblem(name: string, taken: readonly string[]): Text 
   return undefined;
 }
 
-/**
- * The name of the backup that keeps a topology's data while a restore replaces it. The backup is removed afterwards,
- * but stays if the window crashes. @param now ms since 1970
- */
+/** How the name of a safety backup begins. @param source the name of a topology or node */
+export const namePrefixBefore = (source: string): string => `${source.slice(0, 60)} before `;
+
+/** The name of the backup that keeps data which is about to be replaced. @param now ms since 1970 */
 export function nameBeforeRestore(topology: string, now: number, backups: readonly Backup[]): string {
   const time = new Date(now).toISOString().slice(0, 19).replace('T', ' ');
-  return suggestedBackupName(`${topology.slice(0, 60)} before ${time}`, backups);
+  return suggestedBackupName(namePrefixBefore(topology) + time, backups);
+}
+
+export const keptAs = (safetyBackup: string): Text =>
+  text('The previous data is kept as "{0}".', safetyBackup);
+
+/** Ends a result with the name of its safety backup. Only a warning has remarks, and so ends with a full stop. */
+export function withSafetyBackup(
+  { severity, what }: { readonly severity: Severity; readonly what: Text },
+  name: string | undefined,
+): Text {
+  if (name === undefined) return what;
+  return joinTexts([what, keptAs(name)], severity === 'warning' ? ' ' : '. ') ?? what;
 }
 
 /** An unused backup name: the topology's own, with a number appended if taken. */

@@ -12,11 +12,12 @@ import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { settlePorts } from '../create/published-ports';
 import { loadedTopology } from '../loaded-topology';
 import { endedWith, runOperation } from '../run-operation';
-import { totalBytes, totalKeys } from './backup-layout';
+import { totalBytes, totalKeys, withSafetyBackup } from './backup-layout';
 import { createBackup, deleteBackup } from './create-backup';
 import { keyHolders } from './data-masters';
 import { findData } from './data-sources';
 import { importData } from './import-data';
+import { oneShardRemarks, refuseOneShard } from './one-shard';
 import { loadSeed } from './restore/load-seed';
 import { type Restored, restoreAnew, restoreBackup } from './restore/restore-backup';
 
@@ -43,14 +44,23 @@ export async function backUpTopology(
   return what;
 }
 
-/** Replaces a topology's data with a backup. @returns what was restored, in a sentence. @throws Failure, Cancelled */
+/** The result of a restore or an import. */
+export interface RestoreResult {
+  /** What was done, in a sentence or more. */
+  readonly what: Text;
+  /** The name of the backup that has the previous data; undefined if none was kept. */
+  readonly safetyBackup?: string | undefined;
+}
+
+/** Replaces a topology's data with a backup, and keeps the previous data as another. @throws Failure, Cancelled */
 export async function restoreTopology(
   app: Application,
   backup: Backup,
   topology: TopologySnapshot,
   operation: OperationContext,
-): Promise<Text> {
-  return tell(app, topology.id, backup, await restoreInto(app, backup, topology, operation));
+): Promise<RestoreResult> {
+  const restored = await restoreInto(app, backup, topology, operation, false);
+  return { what: tell(app, topology.id, backup, restored), safetyBackup: restored.safetyBackup };
 }
 
 const restoreInto = (
@@ -58,14 +68,23 @@ const restoreInto = (
   backup: Backup,
   topology: TopologySnapshot,
   operation: OperationContext,
+  isNew: boolean,
 ): Promise<Restored> =>
   runOperation(
     app,
     topology,
     { doing: text('Restoring data into {0}', topology.name), effects: loading(topology) },
     operation,
-    (own) => restoreBackup(app.monitor, backup, topology.id, own),
+    async (own) => {
+      refuseOneShard(backup, await app.monitor.query(topology.id));
+      const keepsSafetyBackup = !isNew && outlivesRuns(app, topology.id);
+      return restoreBackup(app.monitor, backup, topology.id, { ...own, keepsSafetyBackup });
+    },
   );
+
+/** A run, also one of the test library, leaves nothing behind. Ask within the operation, which adopts what runs have left. */
+const outlivesRuns = ({ monitor }: Application, topologyId: string): boolean =>
+  monitor.store.get(topologyId)?.temporary === undefined;
 
 /**
  * Restores a backup into a new topology like the one it was taken from. @throws Failure, Cancelled; nothing is left
@@ -79,7 +98,7 @@ export async function restoreAsNewTopology(
 ): Promise<{ readonly id: string; readonly what: Text }> {
   const { monitor } = app;
   const { id, restored } = await restoreAnew(monitor, backup, name, operation, (made) =>
-    restoreInto(app, backup, existing(monitor.store.get(made)), operation),
+    restoreInto(app, backup, existing(monitor.store.get(made)), operation, true),
   );
   await settlePorts(app, id, operation);
   return { id, what: tell(app, id, backup, restored) };
@@ -96,21 +115,29 @@ function tell(app: Application, id: string, backup: Backup, restored: Restored):
           keys,
           formatCount(restored.expired),
         );
-  return report(app, id, what, restored);
+  return report(app, id, what, {
+    ...restored,
+    remarks: [...oneShardRemarks(backup), ...(restored.remarks ?? [])],
+  });
 }
 
 /** Adds the remarks to a summary, and notes both in the timeline. */
-function report({ timeline }: Application, id: string, summary: Text, { remarks = [] }: Restored): Text {
-  const { severity, what } = endedWith(summary)(remarks);
-  timeline.note(id, { severity, topic: 'data', what, nodes: [] });
+function report(
+  { timeline }: Application,
+  id: string,
+  summary: Text,
+  { remarks = [], safetyBackup }: Restored,
+): Text {
+  const ending = endedWith(summary)(remarks);
+  const what = withSafetyBackup(ending, safetyBackup);
+  timeline.note(id, { severity: ending.severity, topic: 'data', what, nodes: [] });
   return what;
 }
 
 /**
  * Replaces a topology's data with that of files on this machine.
  * @param paths snapshots, append-only files, or folders with them
- * @param isExpendable whether the topology is new, and is created again after a StartOver
- * @returns what was imported, in a sentence
+ * @param seed given if the topology is new. If it is expendable, it is created again after a StartOver
  * @throws Failure, Cancelled
  */
 export async function importIntoTopology(
@@ -118,8 +145,8 @@ export async function importIntoTopology(
   paths: readonly string[],
   topology: TopologySnapshot,
   operation: OperationContext,
-  isExpendable = false,
-): Promise<Text> {
+  seed?: { readonly isExpendable: boolean },
+): Promise<RestoreResult> {
   const data = await findData(paths);
   const doing = text('Importing data into {0}', topology.name);
   const imported = await runOperation(
@@ -128,8 +155,11 @@ export async function importIntoTopology(
     { doing, effects: loading(topology) },
     operation,
     async (own) =>
-      (isExpendable && (await loadSeed(app.monitor, data, topology.id, own))) ||
-      importData(app.monitor, data, topology.id, own),
+      (seed?.isExpendable && (await loadSeed(app.monitor, data, topology.id, own))) ||
+      importData(app.monitor, data, topology.id, {
+        ...own,
+        keepsSafetyBackup: !seed && outlivesRuns(app, topology.id),
+      }),
   );
   const names = namesOf(data.sources);
   const keys = formatCount(imported.keys);
@@ -137,7 +167,7 @@ export async function importIntoTopology(
     imported.expired === 0
       ? text('Imported {0}: {1} keys', names, keys)
       : text('Imported {0}: {1} keys; {2} more had expired', names, keys, formatCount(imported.expired));
-  return report(app, topology.id, what, imported);
+  return { what: report(app, topology.id, what, imported), safetyBackup: imported.safetyBackup };
 }
 
 /** Deletes backups, and the remains of interrupted ones. @throws Failure */

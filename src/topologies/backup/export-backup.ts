@@ -10,11 +10,12 @@ import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
 import { formatBytes } from '../../core/model/format';
 import { DEFAULT_IMAGE } from '../../core/model/images/official-images';
 import type { OperationContext } from '../../core/model/operation-context';
-import { type Text, text } from '../../core/model/text';
+import { joinTexts, type Text, text } from '../../core/model/text';
 import type { EngineAccess } from '../../core/monitor/roles';
 import { fetchImage } from '../servers/inspect-image';
 import { backupVolume, DUMP_FILE, isRdbName, shardPath, totalBytes } from './backup-layout';
 import { assertVolume, withVolume } from './backup-volume';
+import { oneShardRemarks } from './one-shard';
 import { copyProgress } from './restore/restore-target';
 
 /**
@@ -40,8 +41,11 @@ export async function exportBackup(
     await refuseOtherFiles(folder);
     const final = (path: string): string => resolve(folder, basename(path));
     for (const path of written) await rename(path, final(path));
-    const what = text('Exported "{0}" to {1}: {2}', backup.name, folder, formatBytes(totalBytes(backup)));
-    return { files: written.map(final), what };
+    const summary = text('Exported "{0}" to {1}: {2}', backup.name, folder, formatBytes(totalBytes(backup)));
+    return {
+      files: written.map(final),
+      what: joinTexts([summary, ...oneShardRemarks(backup)], '. ') ?? summary,
+    };
   } catch (error) {
     throwIfCancelled(operation.signal);
     if (error instanceof Failure) throw error;
@@ -95,7 +99,11 @@ async function copyOut(
 }
 
 /** Volumes can only be read through a container. The original topology and its image may be gone. */
-async function helperImage(engine: Engine, { spec }: Backup, operation: OperationContext): Promise<string> {
+export async function helperImage(
+  engine: Engine,
+  { spec }: Backup,
+  operation: OperationContext,
+): Promise<string> {
   const images = await listLocalImages(engine, operation.signal);
   const official = /^(docker\.io\/)?((library\/)?redis|valkey\/valkey):/;
   const present =

@@ -27,7 +27,7 @@ import { discardBackup } from './create-backup';
 import { chunksOf, measure, readText, VERSION_WITHIN_BYTES } from './data-file';
 import { dataMasters, imageOf } from './data-masters';
 import type { DataSource, FoundData } from './data-sources';
-import { type Restored, restoreBackup } from './restore/restore-backup';
+import { type RestoreContext, type Restored, restoreBackup } from './restore/restore-backup';
 import { copyProgress } from './restore/restore-target';
 
 /** How much of a file the server gets. A shorter file is simply loaded. */
@@ -118,7 +118,7 @@ export async function importData(
   monitor: NodeControl,
   data: FoundData,
   topologyId: string,
-  operation: OperationContext,
+  operation: RestoreContext,
 ): Promise<Restored> {
   const restored = await withUpload(monitor, data, topologyId, operation, (upload) =>
     restoreBackup(monitor, upload, topologyId, operation),

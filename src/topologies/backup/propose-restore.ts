@@ -10,10 +10,11 @@ import { sum } from '../compare-data/keyspace';
 import { proposeCreation } from '../create/propose-creation';
 import { queryTopology } from '../find-topologies';
 import type { Proposal, Question } from '../proposal';
-import { importIntoTopology, restoreAsNewTopology, restoreTopology } from './backup';
+import { importIntoTopology, type RestoreResult, restoreAsNewTopology, restoreTopology } from './backup';
 import { totalKeys } from './backup-layout';
 import { findData } from './data-sources';
 import { withUpload } from './import-data';
+import { oneShardRemarks, refuseOneShard } from './one-shard';
 import { checkRestore } from './restore/restore-backup';
 
 /** Finds a backup by name or id. @throws Failure that lists the existing ones */
@@ -36,15 +37,21 @@ export async function proposeRestore(
   app: Application,
   topology: TopologySnapshot,
   backup: Backup,
-): Promise<Proposal<Text>> {
-  assertPossible(await queryTopology(app, topology.id), 'restore');
+): Promise<Proposal<RestoreResult>> {
+  const current = await queryTopology(app, topology.id);
+  assertPossible(current, 'restore');
+  refuseOneShard(backup, current);
   const source = text(
     'The data is replaced by the backup "{0}" (keys: {1}), except for keys that have expired since the backup was made.',
     backup.name,
     formatCount(totalKeys(backup)),
   );
   return {
-    ...(await replacementQuestion(app, topology, source)),
+    ...(await replacementQuestion(
+      app,
+      topology,
+      joinTexts([source, ...oneShardRemarks(backup)], ' ') ?? source,
+    )),
     check: (operation) => checkRestore(app.monitor, backup, topology.id, operation),
     run: (operation) => restoreTopology(app, backup, topology, operation),
   };
@@ -55,7 +62,7 @@ export async function proposeImport(
   app: Application,
   topology: TopologySnapshot,
   paths: readonly string[],
-): Promise<Proposal<Text>> {
+): Promise<Proposal<RestoreResult>> {
   assertPossible(await queryTopology(app, topology.id), 'restore');
   const data = await findData(paths);
   const source = text('The current data is replaced by the data in {0}.', paths.join(', '));
@@ -80,8 +87,10 @@ export async function proposeRestoreAsNew(
     throw new Failure(text('The backup "{0}" comes from servers that were created elsewhere', backup.name), {
       next: text('Create a topology, then restore the backup into it.'),
     });
+  const creation = await proposeCreation(app, { ...backup.spec, name });
   return {
-    ...(await proposeCreation(app, { ...backup.spec, name })),
+    ...creation,
+    remarks: [...oneShardRemarks(backup), ...creation.remarks],
     run: (operation) => restoreAsNewTopology(app, backup, name, operation),
   };
 }
@@ -106,13 +115,15 @@ async function replacementQuestion(
   const advice = text(
     'Clients can neither read nor write meanwhile. If the restore fails or is canceled, the current data is put back.',
   );
+  const kept =
+    keys > 0 && topology.temporary !== 'inUse' ? [text('The current data is kept as a new backup.')] : [];
   const writers = names
     ? [text('Connected now: {0}. These programs get errors until the restore has ended.', names)]
     : [];
   return {
     title: text('Replace the data of {0}?', name),
-    remarks: [deleted, source, advice, ...writers],
-    brief: [deleted, source, ...writers],
+    remarks: [deleted, source, ...kept, advice, ...writers],
+    brief: [deleted, source, ...kept, ...writers],
     lines: [],
   };
 }

@@ -58,12 +58,12 @@ export async function prepareSeed(app: Application, seed: Seed | undefined): Pro
     await app.monitor.relist();
     const topology = await queryTopology(app, id);
     try {
-      const summary = await importIntoTopology(
+      const { what: summary } = await importIntoTopology(
         app,
         seed.paths,
         topology,
         { ...operation, acceptLoss: false },
-        isExpendable,
+        { isExpendable },
       );
       operation.step(summary);
       seed.onLoaded?.(summary);

@@ -1,15 +1,8 @@
 /** The one way to compare keys: each server digests them, and only those that differ are looked at again. */
 
 import { ServerError } from '../../core/redis/reply';
-import {
-  type DigestRequest,
-  digestsOf,
-  type KeyDigest,
-  NO_KEY,
-  type ScriptCommand,
-  type Side,
-} from './key-digests';
-import { infoOf, listOf, type Server, tryIn } from './keyspace';
+import { type DigestRequest, digestsOf, type KeyDigest, NO_KEY, type Side } from './key-digests';
+import { infoOf, listOf, type ScriptCommand, type Server, tryIn } from './keyspace';
 import { dumpDigestsOf, plainDigestsOf } from './plain-digests';
 
 /**
@@ -34,7 +27,8 @@ export type Comparer = (db: number, keys: readonly Buffer[]) => Promise<Verdict[
 /** Before Redis 7, a replica counts a time to live from when it gets the command. In ms. */
 const INEXACT_MS = 2000;
 
-async function sideOf(server: Server, mayWritesBePaused: boolean): Promise<Side> {
+/** Finds out which commands a server offers for a comparison. @throws connection errors */
+export async function sideOf(server: Server, mayWritesBePaused: boolean): Promise<Side> {
   const isExact = Number.parseInt((await infoOf(server, 'server')).get('redis_version') ?? '', 10) >= 7;
   const commands: ScriptCommand[] = isExact ? ['EVAL_RO'] : [];
   if (!mayWritesBePaused) commands.push('EVAL');
@@ -43,6 +37,20 @@ async function sideOf(server: Server, mayWritesBePaused: boolean): Promise<Side>
     if (!(reply instanceof ServerError)) return { ...server, isExact, command };
   }
   return { ...server, isExact, command: undefined };
+}
+
+/** @param toleranceMs by how much the times of expiry may differ */
+export function compareDigests(original: KeyDigest, copy: KeyDigest, toleranceMs: number): Verdict {
+  if (original.kind === 'refused') return 'unchecked';
+  const isAbsent = copy.kind === 'none' || copy.kind === 'refused';
+  if (original.kind === 'none') return isAbsent ? 'same' : 'extra';
+  if (isAbsent) return 'missing';
+  const isSameExpiry =
+    original.expires === copy.expires ||
+    (original.expires > 0 && copy.expires > 0 && Math.abs(original.expires - copy.expires) <= toleranceMs);
+  if (original.kind !== copy.kind || !isSameExpiry) return 'different';
+  if (original.value === copy.value) return 'same';
+  return original.isOpaque || copy.isOpaque ? 'unchecked' : 'different';
 }
 
 /** @throws Failure, and connection errors */
@@ -59,17 +67,7 @@ export async function comparerOf(original: Server, copy: Server, options: Compar
       : plainDigestsOf(side, request));
     return digests.map((one) => (one.expires > 0 && one.expires <= request.horizon ? NO_KEY : one));
   };
-  const verdictOf = (a = NO_KEY, b = NO_KEY): Verdict => {
-    if (a.kind === 'refused') return 'unchecked';
-    const isAbsent = b.kind === 'none' || b.kind === 'refused';
-    if (a.kind === 'none') return isAbsent ? 'same' : 'extra';
-    if (isAbsent) return 'missing';
-    const isSameExpiry =
-      a.expires === b.expires ||
-      (a.expires > 0 && b.expires > 0 && Math.abs(a.expires - b.expires) <= toleranceMs);
-    if (a.kind !== b.kind || !isSameExpiry) return 'different';
-    return a.value === b.value ? 'same' : a.isOpaque || b.isOpaque ? 'unchecked' : 'different';
-  };
+  const verdictOf = (a = NO_KEY, b = NO_KEY): Verdict => compareDigests(a, b, toleranceMs);
 
   /** Keys and fields expire and change between two replies, so a difference counts only if the original stays as it was. */
   const judge: Comparer = async (db, keys) => {
@@ -116,7 +114,7 @@ async function rejudged(
 }
 
 /** In ms since 1970. The clocks of two machines may disagree about what has expired. 0 if the server does not tell. */
-async function timeOf(server: Server): Promise<number> {
+export async function timeOf(server: Server): Promise<number> {
   const [seconds = 0, microseconds = 0] = listOf((await tryIn(server, 0, [['TIME']]))[0]).map(Number);
   return seconds * 1000 + Math.floor(microseconds / 1000);
 }

@@ -40,6 +40,16 @@ export class KeyBatch {
     return [...groups].map(([group, starts]) => [group, new KeyBatch(this.db, this.records, starts)]);
   }
 
+  /** The keys from this position on, or up to `end`. */
+  slice(start: number, end?: number): KeyBatch {
+    return new KeyBatch(this.db, this.records, this.starts.slice(start, end));
+  }
+
+  /** The records of its keys, for a script. */
+  packed(): Buffer {
+    return Buffer.concat(this.starts.map((at) => this.records.subarray(at, this.#end(at))));
+  }
+
   /** A DUMP begins with its format, which is 6 or 7 for the values of modules (rdb.h). */
   hasModuleValues(): boolean {
     return this.starts.some((at) => [6, 7].includes(this.records[this.#afterKey(at) + CONTENT] ?? 0));

@@ -1,7 +1,16 @@
 /** A server reads its keys in a script, a page at a time, and returns only a digest of each. */
 
 import { throwIfCancelled } from '../../core/model/failure';
-import { LAST_ARRAY_INDEX, LATEST_EXPIRY, listOf, runIn, type Server } from './keyspace';
+import { type KeyPage, packStrings } from './key-pages';
+import {
+  LAST_ARRAY_INDEX,
+  LATEST_EXPIRY,
+  listOf,
+  runIn,
+  type ScriptCommand,
+  type ScriptServer,
+  type Server,
+} from './keyspace';
 
 /** Unlike a DUMP, a digest depends neither on the server's version nor on its encodings. */
 export interface KeyDigest {
@@ -24,13 +33,13 @@ export const PAGE_BYTES = 2 ** 19;
 export const HYPERLOGLOG_HEADER = 16;
 
 /**
- * ARGV: the time up to which elements count as expired, where the last call stopped in the first key, and the keys. Returns
- * a line for each key that it has finished, and where it has stopped in the next one.
+ * Lua that defines `digestOf(key, state)`. That returns the key's line, or else false and the state with which to go on,
+ * once the variable `read` has exceeded a page. ARGV[1] is the time up to which elements count as expired.
  *
  * The digest of a value is the sum of those of its pages. Hashes and sets have no fixed order, so there it is the sum over
  * their elements. All other pages begin at the same elements on every server, because their size follows from the data.
  */
-const DIGESTS = `
+export const DIGEST_FUNCTIONS = `
 local call, sha, sub, number, format = redis.call, redis.sha1hex, string.sub, tonumber, string.format
 local exact, horizon, read, high, low, canExpire = redis.REDIS_VERSION_NUM ~= nil, number(ARGV[1]), 0, 0, 0, {}
 local function add(bytes, weight)
@@ -111,11 +120,9 @@ local function expiryOf(key)
   local now = exact and {0, 0} or call('TIME')
   return format('%.0f', math.min(now[1] * 1000 + math.floor(now[2] / 1000) + value, ${LATEST_EXPIRY}))
 end
-local lines = {}
-for i = 3, #ARGV do
-  local key = ARGV[i]
+local function digestOf(key, state)
   local kind = redis.pcall('TYPE', key).ok or 'refused'
-  local start = kind == 'string' and ARGV[2] == '' and call('GETRANGE', key, 0, ${PAGE_BYTES - 1})
+  local start = kind == 'string' and not state and call('GETRANGE', key, 0, ${PAGE_BYTES - 1})
   local value
   if start and sub(start, 1, 4) == 'HYLL' and #start < ${PAGE_BYTES} then
     kind, value = 'hyperloglog', (start:byte(5) == 0 and '' or '?') .. sha(sub(start, ${HYPERLOGLOG_HEADER + 1}))
@@ -124,14 +131,13 @@ for i = 3, #ARGV do
   elseif pages[kind] then
     local at, count = '0', 128
     high, low = 0, 0
-    local state = ARGV[2] ~= '' and cmsgpack.unpack(ARGV[2])
     if state and state[1] == kind then at, count, high, low = unpack(state, 2) end
     repeat
       local before = read
       at = pages[kind](key, at, count)
       high, low = high % 2 ^ 32, low % 2 ^ 32
       count = math.max(2, math.min(5000, math.floor(count * ${PAGE_BYTES} / (read - before + 1))))
-      if at and read > ${PAGE_BYTES} then return {table.concat(lines, '\\n'), cmsgpack.pack({kind, at, count, high, low})} end
+      if at and read > ${PAGE_BYTES} then return false, {kind, at, count, high, low} end
     until not at
     value = format('%.0f:%.0f', high, low)
     if value == '0:0' then kind = 'none' end
@@ -139,20 +145,27 @@ for i = 3, #ARGV do
     local dump = redis.pcall('DUMP', key)
     value, read = type(dump) == 'string' and '?' .. sha(dump) or '?' .. call('TIME')[2], read + #dump
   end
-  lines[i - 2] = (kind == 'none' or kind == 'refused') and kind .. '  0' or kind .. ' ' .. value .. ' ' .. expiryOf(key)
-  if read > ${PAGE_BYTES} or ARGV[2] ~= '' then break end
+  return (kind == 'none' or kind == 'refused') and kind .. '  0' or kind .. ' ' .. value .. ' ' .. expiryOf(key)
+end`;
+
+/**
+ * ARGV[2] is where the last call stopped in the first key, and ARGV[3] has the keys. Returns a line for each key that it has
+ * finished, and where it has stopped in the next one.
+ */
+const DIGESTS = `${DIGEST_FUNCTIONS}
+local lines, resumed = {}, ARGV[2] ~= '' and cmsgpack.unpack(ARGV[2])
+for i, key in ipairs(cmsgpack.unpack(ARGV[3])) do
+  local line, state = digestOf(key, resumed)
+  if not line then return {table.concat(lines, '\\n'), cmsgpack.pack(state)} end
+  lines[i] = line
+  if read > ${PAGE_BYTES} or resumed then break end
 end
 return {table.concat(lines, '\\n'), ''}`;
 
-/** From 7.0 on, EVAL_RO also runs while writes are paused. */
-export type ScriptCommand = 'EVAL' | 'EVAL_RO';
-
 /** One of two servers that are compared. */
-export interface Side extends Server {
+export interface Side extends ScriptServer {
   /** Whether it tells the time of expiry, and not only the time that is left. */
   readonly isExact: boolean;
-  /** Undefined if it runs no script. */
-  readonly command: ScriptCommand | undefined;
 }
 
 export interface DigestRequest {
@@ -163,26 +176,49 @@ export interface DigestRequest {
   readonly signal: AbortSignal;
 }
 
+/** A digest as the script writes it: kind, value and expiry, with spaces between them. */
+export type DigestLine = string;
+
+export const digestLine = ({ kind, value, expires }: KeyDigest): DigestLine => `${kind} ${value} ${expires}`;
+
+export function parseDigest(line: DigestLine): KeyDigest {
+  const first = line.indexOf(' ');
+  const last = line.lastIndexOf(' ');
+  const value = line.slice(first + 1, last);
+  const expires = Number(line.slice(last + 1));
+  return { kind: line.slice(0, first), value, isOpaque: value.startsWith('?'), expires };
+}
+
 /** @throws Failure if the server rejects the script; Cancelled, NoRoute, NoReply */
-export async function digestsOf(
+export async function digestLinesOf(
   server: Server,
   command: ScriptCommand,
-  { db, keys, horizon, signal }: DigestRequest,
-): Promise<KeyDigest[]> {
-  const digests: KeyDigest[] = [];
+  { db, keys }: KeyPage,
+  { horizon, signal }: Pick<DigestRequest, 'horizon' | 'signal'>,
+): Promise<DigestLine[]> {
+  let digests: DigestLine[] = [];
   let stoppedAt: Buffer = Buffer.alloc(0);
   while (digests.length < keys.length) {
     throwIfCancelled(signal);
-    const rest = keys.slice(digests.length, stoppedAt.length > 0 ? digests.length + 1 : undefined);
-    const [reply] = await runIn(server, db, [[command, DIGESTS, '0', String(horizon), stoppedAt, ...rest]]);
+    const rest = packStrings(
+      keys.slice(digests.length, stoppedAt.length > 0 ? digests.length + 1 : undefined),
+    );
+    const [reply] = await runIn(server, db, [[command, DIGESTS, '0', String(horizon), stoppedAt, rest]]);
     const [lines, state] = listOf(reply).filter(Buffer.isBuffer);
     if (!lines || !state || lines.length + state.length === 0)
       throw new Error('the script returned no digest');
     stoppedAt = state;
-    for (const line of lines.length > 0 ? lines.toString('latin1').split('\n') : []) {
-      const [kind = '', value = '', expires] = line.split(' ');
-      digests.push({ kind, value, isOpaque: value.startsWith('?'), expires: Number(expires) });
-    }
+    if (lines.length > 0) digests = digests.concat(lines.toString('latin1').split('\n'));
   }
   return digests;
+}
+
+/** @throws as {@link digestLinesOf} */
+export async function digestsOf(
+  server: Server,
+  command: ScriptCommand,
+  request: DigestRequest,
+): Promise<KeyDigest[]> {
+  const keys = request.keys.map((key) => key.toString('latin1'));
+  return (await digestLinesOf(server, command, { db: request.db, keys }, request)).map(parseDigest);
 }

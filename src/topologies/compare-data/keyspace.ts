@@ -11,6 +11,14 @@ export interface Server {
   readonly connection: NodeConnection;
 }
 
+/** From 7.0 on, EVAL_RO also runs while writes are paused. */
+export type ScriptCommand = 'EVAL' | 'EVAL_RO';
+
+export interface ScriptServer extends Server {
+  /** Undefined if it runs no script. */
+  readonly command: ScriptCommand | undefined;
+}
+
 /** Enough to copy a value of several hundred megabytes, or to free several gigabytes. In ms. */
 export const BULK_MS = 120_000;
 

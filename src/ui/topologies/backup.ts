@@ -7,11 +7,12 @@ import { Cancelled, Failure } from '../../core/model/failure';
 import { formatBytes, formatCount } from '../../core/model/format';
 import { describeMembers } from '../../core/model/health/describe';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
+import { text } from '../../core/model/text';
+import { userAction } from '../../core/model/user-actions';
 import { nameProblem } from '../../core/model/validate-spec';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import { ensureListed } from '../../core/monitor/known-topologies';
-import { backUpTopology, deleteBackups } from '../../topologies/backup/backup';
+import { backUpTopology, deleteBackups, type RestoreResult } from '../../topologies/backup/backup';
 import {
   backupNameProblem,
   exportFolderName,
@@ -21,6 +22,7 @@ import {
 } from '../../topologies/backup/backup-layout';
 import { appendOnlyBeside } from '../../topologies/backup/data-sources';
 import { exportBackup } from '../../topologies/backup/export-backup';
+import { backupOrigin, canReplaceData, isOneShard } from '../../topologies/backup/one-shard';
 import { proposeImport, proposeRestore, proposeRestoreAsNew } from '../../topologies/backup/propose-restore';
 import type { Proposal } from '../../topologies/proposal';
 import type { Command, CommandContext } from '../core/command-context';
@@ -34,6 +36,7 @@ import { inputBox, pickUnlessSingle, quickPick } from '../core/dialogs/quick-pic
 import { joinNames, localize, t } from '../core/localize';
 import { selectedFirst, selectedRow } from '../core/tree/selection';
 import { backupIdsOf } from '../core/tree/top-rows';
+import { compareAndRestore } from './compare-backup';
 import { queryLoaded } from './loaded';
 import { forbid } from './wizard/prompt';
 
@@ -60,7 +63,7 @@ export const saveDataCommand: Command = async (from, args) => {
   await monitor.relistAfterwards();
 };
 
-/** Restores a backup, either into an existing topology, whose data it replaces, or into a new one like the original. */
+/** Restores a backup: chosen keys or all data into an existing topology, or into a new one like the original. */
 export const restoreDataCommand: Command = async (from, args) => {
   const [on] = args;
   const given = typeof on === 'string' ? from.monitor.store.get(on) : undefined;
@@ -69,21 +72,61 @@ export const restoreDataCommand: Command = async (from, args) => {
   const { monitor } = context;
   const title = given ? t('Restore a backup into {0}', given.name) : t('Restore a backup');
   const backup = await pickBackup(monitor, title, meant);
-  const target = given ?? (await chooseRestoreTarget(monitor, backup));
-  if (target === 'new') return intoNew(context, backup);
+  const choice = await chooseHowToRestore(monitor, backup, given);
+  if (choice.how === 'new') return intoNew(context, backup);
+  const { how, target } = choice;
+  if (how === 'keys') return compareAndRestore(context, backup, target.id);
   const proposal = await proposeRestore(context, await queryLoaded(context, target.id, 'restore'), backup);
   await replaceData(context, target.id, proposal, t('Restoring data into {0}', target.name));
 };
+
+/**
+ * Lists the keys in which a backup and a topology differ, and restores those that the user ticks. The argument may be the
+ * row of a backup or a topology, or the id of a backup. That is compared with the topology that it came from.
+ */
+export const compareBackupCommand: Command = async (from, args) => {
+  const [on] = args;
+  const given = typeof on === 'string' ? from.monitor.store.get(on) : undefined;
+  const isBackupId = typeof on === 'string' && !from.sessions.of(on);
+  const meant = isBackupId ? on : backupIdsOf([on])[0];
+  const home = from.sessions.all.find(({ monitor }) => monitor.store.saved.some(({ id }) => id === meant));
+  const context =
+    given || meant !== undefined ? from.at(isBackupId ? home?.id : on) : await chooseEngine(from, args);
+  const { monitor } = context;
+  const backup = await pickBackup(monitor, t('Compare with a backup'), meant);
+  await ensureListed(monitor);
+  const target =
+    given ?? monitor.store.get(backup.topology.id) ?? (await chooseOtherTopology(monitor, backup));
+  await compareAndRestore(context, backup, target.id);
+};
+
+/** For a backup whose topology has been removed. @throws Failure, Cancelled */
+async function chooseOtherTopology(monitor: EngineMonitor, backup: Backup): Promise<TopologySnapshot> {
+  const items = restorableTopologies(monitor).map((target) => ({
+    label: target.name,
+    description: localize(describeMembers(target)),
+    target,
+  }));
+  if (items.length === 0)
+    throw new Failure(text('There is no running topology to compare "{0}" with', backup.name), {
+      next: text('Use {0}.', userAction('restore')),
+    });
+  return (await quickPick(items, { placeHolder: t('Select a topology to compare with "{0}"', backup.name) }))
+    .target;
+}
+
+const restorableTopologies = ({ store }: EngineMonitor): TopologySnapshot[] =>
+  store.topologies.filter((one) => topologyCapabilities(one).includes('verifiable'));
 
 /** Carries out a restore or an import if the user agrees. @throws Failure, Cancelled */
 async function replaceData(
   context: CommandContext,
   topologyId: string,
-  proposal: Proposal<Text>,
+  proposal: Proposal<RestoreResult>,
   doing: string,
 ): Promise<void> {
   try {
-    tellResult(context, topologyId, await confirmAndRun(context, proposal, t('Replace'), doing));
+    tellResult(context, topologyId, (await confirmAndRun(context, proposal, t('Replace'), doing)).what);
   } finally {
     // The previous data may have been kept as a backup.
     await context.monitor.relistAfterwards();
@@ -191,38 +234,50 @@ function pick(backups: readonly Backup[], title: string): Promise<{ item: Backup
   return picked.finally(() => input.dispose());
 }
 
-/** Asks where to restore a backup: into a topology on the same engine, or into a new one. @throws Cancelled */
-async function chooseRestoreTarget(
+type RestoreChoice =
+  { readonly how: 'new' } | { readonly how: 'keys' | 'all'; readonly target: TopologySnapshot };
+
+/**
+ * Asks where and how to restore a backup. What replaces all data comes last, so that Enter does not choose it.
+ * @param given the only topology to offer
+ * @throws Failure, Cancelled
+ */
+async function chooseHowToRestore(
   monitor: EngineMonitor,
   backup: Backup,
-): Promise<TopologySnapshot | 'new'> {
+  given: TopologySnapshot | undefined,
+): Promise<RestoreChoice> {
   await ensureListed(monitor);
-  const able = monitor.store.topologies.filter((one) => topologyCapabilities(one).includes('verifiable'));
-  // The original topology comes first: it is the most likely target.
-  const own = able.filter(({ id }) => id === backup.topology.id);
-  const others = able.filter(({ id }) => id !== backup.topology.id);
-  const asNew = {
-    label: `$(add) ${t('A new topology')}`,
-    description: t('with the configuration of the original'),
-    target: 'new' as const,
-  };
-  const items = [
-    ...own.map((target) => item(target, t('original topology'))),
-    ...(backup.spec ? [asNew] : []),
-    ...others.map((target) => item(target, '')),
-  ];
-  const chosen = await pickUnlessSingle(items, {
+  const targets = given
+    ? [given]
+    : selectedFirst(restorableTopologies(monitor), ({ id }) => id === backup.topology.id);
+  const items: (QuickPickItem & RestoreChoice)[] = targets.map((target) => ({
+    label: `$(checklist) ${t('Choose keys to bring back into {0}', target.name)}`,
+    description: t('shows what differs; all other keys stay'),
+    how: 'keys',
+    target,
+  }));
+  if (backup.spec && !given)
+    items.push({
+      label: `$(add) ${t('A new topology')}`,
+      description: isOneShard(backup)
+        ? t('with the keys of one shard only')
+        : t('with the configuration of the original'),
+      how: 'new',
+    });
+  for (const target of targets.filter((one) => canReplaceData(backup, one)))
+    items.push({
+      label: `$(replace-all) ${t('Replace all data of {0}', target.name)}`,
+      description: localize(describeMembers(target)),
+      how: 'all',
+      target,
+    });
+  if (items.length === 0) throw new Failure(text('No topology is available for this command.'));
+  return pickUnlessSingle(items, {
     placeHolder: t('Where do you want to restore "{0}"?', backup.name),
     matchOnDescription: true,
   });
-  return chosen.target;
 }
-
-const item = (target: TopologySnapshot, remark: string) => ({
-  label: target.name,
-  description: [localize(describeMembers(target)), remark].filter((part) => part !== '').join(' · '),
-  target,
-});
 
 type BackupItem = QuickPickItem & { readonly saved: Backup };
 
@@ -232,9 +287,9 @@ const backupItems = (backups: readonly Backup[]): BackupItem[] =>
     saved,
     label: `$(database) ${saved.name}`,
     description:
-      saved.name === saved.topology.name
+      saved.name === saved.topology.name && !isOneShard(saved)
         ? saved.server
-        : t('of {0} · {1}', saved.topology.name, saved.server),
+        : t('of {0} · {1}', localize(backupOrigin(saved)), saved.server),
     detail: t(
       '{0} · {1} keys · {2}',
       new Date(saved.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' }),

@@ -45,10 +45,10 @@ export interface Differences {
 }
 
 /** A restore sets the time of expiry itself, so only the two readings of the clock differ. In ms. */
-const INEXACT_MS = 1000;
+export const INEXACT_MS = 1000;
 
 /** Compares with a temporary server, whose time series stand still and can be read sample by sample. */
-async function comparerWith(source: Server, copy: Server, signal: AbortSignal): Promise<Comparer> {
+export async function comparerWith(source: Server, copy: Server, signal: AbortSignal): Promise<Comparer> {
   const compare = await comparerOf(source, copy, { signal, inexactMs: INEXACT_MS });
   return async (db, keys) => {
     const verdicts: Verdict[] = await compare(db, keys);

@@ -41,6 +41,13 @@ export interface Restored {
   readonly expired: number;
   /** What was lost, differs or could not be checked, in whole sentences; undefined if nothing. */
   readonly remarks?: readonly Text[];
+  /** The name of the backup that has the previous data; undefined if none was kept. */
+  readonly safetyBackup?: string;
+}
+
+export interface RestoreContext extends OperationContext {
+  /** Keeps the backup of the previous data also after a complete restore. A new topology has no data worth keeping. */
+  readonly keepsSafetyBackup?: boolean;
 }
 
 /**
@@ -55,7 +62,7 @@ export function restoreBackup(
   monitor: NodeControl,
   backup: Snapshots,
   topologyId: string,
-  operation: OperationContext,
+  operation: RestoreContext,
   loadFromBytes = LOAD_FROM_BYTES,
 ): Promise<Restored> {
   return withCheckedPlan(monitor, backup, topologyId, operation, async (plan, notes, { nodes }) => {
@@ -64,7 +71,7 @@ export function restoreBackup(
     const what = { source: backup.name, creator };
     const { result: replaced, problems } = await withStagedSnapshots(plan, loadFromBytes, (staging) => {
       const lockout = { ...what, nodes, pausesCompression: staging.isPlanned };
-      return withLockout(plan, lockout, () => replaceSafely(plan, what, staging));
+      return withLockout(plan, lockout, () => replaceSafely(plan, what, staging, operation));
     }).finally(release);
     const remarks = [...notes, ...replaced.remarks, ...problems];
     // Imported files come without a number of keys.
@@ -73,6 +80,7 @@ export function restoreBackup(
       keys: replaced.keys,
       expired: before + replaced.expired,
       ...(remarks.length > 0 && { remarks }),
+      ...(replaced.safetyBackup !== undefined && { safetyBackup: replaced.safetyBackup }),
     };
   });
 }
@@ -182,14 +190,15 @@ export async function restoreAnew(
 
 /**
  * Replaces the data of a topology. The current data is backed up first, and restored on failure. That safety backup is
- * deleted only when either all of the new data or all of the previous data was found in the topology.
+ * deleted only if all of the previous data was put back, or if it is not wanted and all of the new data has arrived.
  * @throws what {@link replaceData} throws, once the data is restored; Failure naming the backup if that was not possible
  */
 async function replaceSafely(
   plan: RestorePlan,
   what: Pick<RestoreRecord, 'source' | 'creator'>,
   staging: Staging,
-): Promise<Replaced> {
+  { keepsSafetyBackup }: RestoreContext,
+): Promise<Replaced & Pick<Restored, 'safetyBackup'>> {
   const { monitor, operation } = plan;
   const { topology, masters, connect } = plan.to;
   const engine = await monitor.connect();
@@ -232,8 +241,8 @@ async function replaceSafely(
   });
   await finishRestores(engine, topology.id);
   if (!before) return replaced;
-  if (!replaced.isComplete || followsInterruption)
-    return { ...replaced, remarks: [...replaced.remarks, text('The previous data is kept as "{0}".', name)] };
+  if (keepsSafetyBackup || !replaced.isComplete || followsInterruption)
+    return { ...replaced, safetyBackup: name };
   await discardBackup(monitor, engine, before);
   return replaced;
 }

@@ -49,11 +49,9 @@ export async function restoreKeys(
   let rejected = 0;
   let unprotected: Text | undefined;
   const protects = await hasProtectedKeys(from.connection);
-  const parking = parkingOf(from);
   /** @returns the number of commands that were rejected for lack of memory */
   const write = async ({ name, connection }: Server, batch: KeyBatch): Promise<number> => {
-    const commands = batch.restoreCommands((parked, bytes) => unpark(from, parking ?? 0, parked, bytes));
-    const errors = await connection.pipe(commands, batch.count + 1, BULK_MS);
+    const errors = await connection.pipe(restoreCommands(from, batch), batch.count + 1, BULK_MS);
     const other = errors.find(({ code }) => code !== 'OOM');
     if (!other) return errors.length;
     throw new Failure(text('{0} rejected the keys', name), { why: other.message, remedies: ['showLog'] });
@@ -99,22 +97,35 @@ export async function proveReadable(from: LoadedServer, signal: AbortSignal): Pr
 
 /** All keys of a server, except those that have expired in the meantime. */
 async function* batches(from: LoadedServer, signal: AbortSignal): AsyncGenerator<KeyBatch> {
-  const script = readKeys(parkingOf(from));
-  for (const db of keyCounts(await infoOf(from, 'keyspace')).keys()) {
-    let cursor = '0';
-    let unread: Buffer = Buffer.alloc(0);
-    do {
-      throwIfCancelled(signal);
-      const command = ['EVAL', script, '0', cursor, SCAN_COUNT, unread, String(BATCH_BYTES)];
-      const [reply] = await runIn(from, db, [command]);
-      const [next, records, left] = listOf(reply).filter(Buffer.isBuffer);
-      if (!records || !left) throw new Error('the script returned no keys');
-      cursor = String(next);
-      unread = left;
-      yield KeyBatch.of(db, records);
-    } while (cursor !== '0' || unread.length > 0);
-  }
+  for (const db of keyCounts(await infoOf(from, 'keyspace')).keys())
+    yield* batchesIn(from, db, Buffer.alloc(0), signal);
 }
+
+/** @param chosen packed names of keys; empty for all keys of the database. @throws Failure, Cancelled */
+export async function* batchesIn(
+  from: LoadedServer,
+  db: number,
+  chosen: Buffer,
+  signal: AbortSignal,
+): AsyncGenerator<KeyBatch> {
+  const script = readKeys(parkingOf(from));
+  let cursor = '0';
+  let unread = chosen;
+  do {
+    throwIfCancelled(signal);
+    const command = ['EVAL', script, '0', cursor, SCAN_COUNT, unread, String(BATCH_BYTES)];
+    const [reply] = await runIn(from, db, [command]);
+    const [next, records, left] = listOf(reply).filter(Buffer.isBuffer);
+    if (!records || !left) throw new Error('the script returned no keys');
+    cursor = String(next);
+    unread = left;
+    yield KeyBatch.of(db, records);
+  } while (cursor !== '0' || unread.length > 0);
+}
+
+/** Encodes the commands that restore a batch. Reading them deletes its parked DUMPs. */
+export const restoreCommands = (from: LoadedServer, batch: KeyBatch): AsyncGenerator<Buffer> =>
+  batch.restoreCommands((parked, bytes) => unpark(from, parkingOf(from) ?? 0, parked, bytes));
 
 /** A database without keys. */
 const parkingOf = ({ keys }: LoadedServer): number | undefined =>

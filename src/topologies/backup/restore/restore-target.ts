@@ -3,6 +3,7 @@ import { formatBytes } from '../../../core/model/format';
 import type { OperationContext } from '../../../core/model/operation-context';
 import { RESTORE_CLIENT } from '../../../core/model/sample-traffic';
 import type { Login } from '../../../core/model/secrets';
+import type { Bytes } from '../../../core/model/slots/key-names';
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import { slotOwners } from '../../../core/model/slots/slot-owners';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
@@ -24,7 +25,7 @@ export interface Master extends Server {
 export interface RestoreTarget {
   readonly topology: TopologySnapshot;
   readonly masters: readonly [Master, ...Master[]];
-  ownerOf(key: Buffer): Master;
+  ownerOf(key: Buffer | Bytes): Master;
   /** Makes its connections those of another user, also after they reconnect. @throws Failure, NoRoute, NoReply */
   logIn(login: Login & { readonly user: string }): Promise<void>;
   /** A further connection as the same user, which the caller closes. @throws Failure if the node is gone */
@@ -39,14 +40,19 @@ export interface Restore extends Work {
 
 /**
  * Connects to the masters of a topology.
+ * @param clientName by default the one for which sample traffic stays away
  * @throws Failure when a cluster slot has no owner, because its keys could not be restored
  */
-export function openTarget(monitor: ServerAccess, { topology, masters: nodes }: DataMasters): RestoreTarget {
+export function openTarget(
+  monitor: ServerAccess,
+  { topology, masters: nodes }: DataMasters,
+  clientName = RESTORE_CLIENT,
+): RestoreTarget {
   let user: Login | undefined;
   const connect = (node: NodeSnapshot): NodeConnection => {
     const target = targetOf(monitor, node);
     const login = async (): Promise<Login | undefined> => user ?? target.login?.();
-    return new NodeConnection({ ...target, clientName: RESTORE_CLIENT, login });
+    return new NodeConnection({ ...target, clientName, login });
   };
   const [first, ...others] = nodes.map((node): Master => {
     const replicas = topology.nodes.filter((one) => masterOf(one, topology)?.id === node.id);

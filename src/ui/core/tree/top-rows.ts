@@ -9,6 +9,7 @@ import type { Store } from '../../../core/monitor/store';
 import { addressMonitorOf } from '../../../diagnosis/addresses/address-monitor';
 import type { PodSurvey } from '../../../diagnosis/kubernetes/pod-survey';
 import { totalBytes, totalKeys } from '../../../topologies/backup/backup-layout';
+import { backupOrigin } from '../../../topologies/backup/one-shard';
 import type { CommandId } from '../../command-ids';
 import { failureSentence, localize, t } from '../localize';
 import {
@@ -193,7 +194,7 @@ function savedDataRows(sessionId: string, backups: readonly Backup[]): readonly 
 }
 
 function savedRow(sessionId: string, backup: Backup): Row {
-  const source = backup.topology.name;
+  const source = localize(backupOrigin(backup));
   const keys = formatCount(totalKeys(backup));
   const description = backup.name === source ? t('{0} keys', keys) : t('of {0} · {1} keys', source, keys);
   const at = new Date(backup.at).toLocaleString(env.language, { dateStyle: 'medium', timeStyle: 'medium' });
@@ -208,6 +209,7 @@ function savedRow(sessionId: string, backup: Backup): Row {
         [t('Size'), formatBytes(totalBytes(backup))],
       ]),
     context: 'saved',
+    click: { command: 'redisTopologyLab.compareBackup', title: t('Compare with Backup…') },
     spoken: [backup.name, description, at].join(', '),
   });
 }

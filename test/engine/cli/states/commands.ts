@@ -364,6 +364,15 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       return { run: ['backups'], effect: ({ stdout }) => expect(stdout).toContain(name) };
     },
   },
+  diff: {
+    async use(subject, stage) {
+      const { name } = await stage.backup();
+      return {
+        run: ['diff', subject.argument, name],
+        effect: ({ stdout }) => expect(stdout).toContain(`Keys only in the backup: ${BACKUP_KEYS.length};`),
+      };
+    },
+  },
   restore: replacingData('restore', 'name'),
   import: replacingData('import', 'files'),
   'export-backup': {

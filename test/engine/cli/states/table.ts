@@ -69,6 +69,7 @@ traffic          | ok      no      ok        ok     no      no    no   ok    ok 
 drill            | ok      no      warn      ok     no      no    warn ok    ok     ok          no        no         warn     ok        no      no
 backup           | ok      no      ok        ok     no      no    no   ok    ok     warn        no        ok         no       ok        no      no
 backups          | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok
+diff             | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no      no
 restore          | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no      no
 import           | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no      no
 export-backup    | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        ok      ok

@@ -28,7 +28,7 @@ const run = (line: string): Promise<unknown> => fixture.run(master, ...line.spli
 const backUp = (operation = work()): Promise<Backup> =>
   createBackup(fixture.monitor, topology.id, topology.name, operation);
 const restore = async (backup: Backup, operation: OperationContext = work()): Promise<string> =>
-  render(await restoreTopology(app, backup, topology, operation));
+  render((await restoreTopology(app, backup, topology, operation)).what);
 const backups = async (): Promise<Backup[]> =>
   (await listBackups(await fixture.engine())).saved.filter((backup) => backup.topology.id === topology.id);
 

@@ -108,7 +108,7 @@ async function imported(paths: string[], acceptLoss = false): Promise<string> {
   await run('FLUSHALL');
   await run('SET', 'k1', 'mine');
   return importIntoTopology(fixture.app, paths, target, { ...work(), acceptLoss }).then(
-    render,
+    ({ what }) => render(what),
     (error: Failure) => failureSentence(error),
   );
 }

@@ -58,8 +58,9 @@ async function exported(t: TopologySnapshot, folder = newFolder(), operation = w
 /** Expects that an import fails before it changes anything. @returns the message */
 async function refusal(path: string, t: TopologySnapshot): Promise<string> {
   const operation = work();
-  const said = await importIntoTopology(app, [path], t, operation).then(render, (error: Failure) =>
-    failureSentence(error),
+  const said = await importIntoTopology(app, [path], t, operation).then(
+    ({ what }) => render(what),
+    (error: Failure) => failureSentence(error),
   );
   expect(operation.steps).not.toContain('Deleting the current data');
   expect(await savedVolumes(await fixture.engine(), t.name)).toEqual([]);
@@ -72,7 +73,7 @@ test('data travels as files from Redis to a Valkey cluster, and from its shards 
   await fill(single, 1);
   const wanted = await contentsOf(single);
   const said = await importIntoTopology(app, [join(await exported(single), 'dump.rdb')], cluster, work());
-  expect(render(said)).toBe(`Imported dump.rdb: ${wanted.size - 1} keys`);
+  expect(render(said.what)).toBe(`Imported dump.rdb: ${wanted.size - 1} keys`);
   expect(await contentsOf(cluster)).toEqual(wanted);
 
   const shards = await exported(cluster);
@@ -121,12 +122,15 @@ test('a file whose beginning cannot load is refused before it is copied, and a l
   ] as const) {
     writeFileSync(path, content);
     const operation = work();
-    const said = await importIntoTopology(app, [path], single, operation).then(render, failureSentence);
+    const said = await importIntoTopology(app, [path], single, operation).then(
+      ({ what }) => render(what),
+      failureSentence,
+    );
     expect(said).toContain(cause);
     expect(operation.steps.join()).not.toMatch(/Copying|Unpacking/);
   }
   writeFileSync(path, gzipSync(intact));
-  expect(render(await importIntoTopology(app, [path], single, work()))).toContain('Imported dump.rdb');
+  expect(render((await importIntoTopology(app, [path], single, work())).what)).toContain('Imported dump.rdb');
   await fixture.run(masterOf(single), 'FLUSHALL');
 });
 

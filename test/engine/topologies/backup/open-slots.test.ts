@@ -37,7 +37,7 @@ onServers('redis:8.6', (image) => {
     onTestFinished(() => deleteBackup(engine, backup.id));
 
     const copy = await create();
-    const said = render(await restoreTopology(fixture.app, backup, copy, work()));
+    const said = render((await restoreTopology(fixture.app, backup, copy, work())).what);
     expect(said).toContain(`${second.name} had other values for keys of another master (keys: 1)`);
     expect(await fixture.run(master(copy, 0), 'MGET', '{b}stayed', '{b}moved', '{b}both')).toEqual([
       'v',

@@ -121,6 +121,7 @@ describe('commands', () => {
       'runWith',
       'exportCa',
       'saveData',
+      'compareBackup',
       'restoreData',
       'importData',
       'exportBackup',

@@ -114,6 +114,8 @@ export const SECTIONS: readonly Section[] = [
     title: 'Back up and restore',
     commands: {
       'redisTopologyLab.saveData': null,
+      'redisTopologyLab.compareBackup':
+        'Lists the keys that differ, and restores those that you tick. A click on a backup does the same.',
       'redisTopologyLab.restoreData': null,
       'redisTopologyLab.importData': null,
       'redisTopologyLab.exportBackup': 'Writes one file per shard.',

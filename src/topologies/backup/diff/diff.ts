@@ -1,0 +1,101 @@
+import type { Application } from '../../../core/application';
+import type { Backup } from '../../../core/model/backup';
+import { assertPossible } from '../../../core/model/conditions';
+import { formatBytes, formatCount } from '../../../core/model/format';
+import type { OperationContext } from '../../../core/model/operation-context';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { joinTexts, type Text, text } from '../../../core/model/text';
+import { shortKey } from '../../compare-data/printable-bytes';
+import type { ValuePreview } from '../../compare-data/value-previews';
+import { runOperation } from '../../run-operation';
+import {
+  type BackupDiff,
+  type DifferenceKind,
+  findDifferences,
+  type KeyDifference,
+} from './find-differences';
+
+/** Compares a backup with a topology, which it neither locks nor changes. @throws Failure, Cancelled */
+export function diffBackup(
+  app: Application,
+  topology: TopologySnapshot,
+  backup: Backup,
+  limit: number,
+  operation: OperationContext,
+): Promise<BackupDiff> {
+  assertPossible(topology, 'restore');
+  const shown = { doing: comparingWith(backup, topology), exclusive: false, leavesNothing: true };
+  return runOperation(app, topology, shown, operation, (own) =>
+    findDifferences({ monitor: app.monitor, operation: own }, backup, topology.id, limit),
+  );
+}
+
+export const comparingWith = (backup: Backup, topology: TopologySnapshot): Text =>
+  text('Comparing "{0}" with {1}', backup.name, topology.name);
+
+export const hasDifferences = ({ counts }: BackupDiff): boolean =>
+  counts.onlyInBackup + counts.different + counts.unchecked + counts.onlyInTopology > 0;
+
+export function diffSummary(diff: BackupDiff, backup: Backup, { name }: TopologySnapshot): Text {
+  const { same, onlyInBackup, different, unchecked, onlyInTopology } = diff.counts;
+  if (!hasDifferences(diff))
+    return text(
+      '"{0}" and {1} have the same keys and values (keys: {2})',
+      backup.name,
+      name,
+      formatCount(same),
+    );
+  const counts = text(
+    'Keys only in the backup: {0}; different: {1}; only in {2}: {3}; the same: {4}',
+    formatCount(onlyInBackup),
+    formatCount(different),
+    name,
+    formatCount(onlyInTopology),
+    formatCount(same),
+  );
+  return unchecked === 0 ? counts : text('{0}; not comparable: {1}', counts, formatCount(unchecked));
+}
+
+/** The heading of the keys of one kind. */
+export function kindHeading(kind: DifferenceKind, { counts, keys }: BackupDiff, topology: string): Text {
+  const heading = {
+    onlyInBackup: text('Only in the backup'),
+    different: text('Different'),
+    unchecked: text('Values not comparable'),
+    onlyInTopology: text('Only in {0}', topology),
+  }[kind];
+  const listed = keys.filter((key) => key.kind === kind).length;
+  const all = formatCount(counts[kind]);
+  return text(
+    '{0} ({1})',
+    heading,
+    listed < counts[kind] ? text('{0} of {1}', formatCount(listed), all) : all,
+  );
+}
+
+/** The name of a key, after its database unless that is 0. */
+export const keyLabel = ({ db, key }: Pick<KeyDifference, 'db' | 'key'>): string =>
+  db === 0 ? shortKey(key) : `[db ${db}] ${shortKey(key)}`;
+
+/** The last time that a Date can hold, in ms since 1970. A key may expire later. */
+const LAST_DATE = 8.64e15;
+
+export const expiryDate = (expiresAt: number): string =>
+  new Date(Math.min(expiresAt, LAST_DATE)).toISOString();
+
+/** A value on one line. Undefined stands for one that has gone since it was compared. */
+export function describeValue(value: ValuePreview | undefined): Text {
+  if (!value) return text('deleted or expired meanwhile');
+  const { type, size, start, expiresAt } = value;
+  const count = size === undefined ? '' : ` (${formatCount(size)})`;
+  const length = start.endsWith('…') ? ` (${formatBytes(size ?? 0)})` : '';
+  const content = text(
+    '{0}',
+    type === 'string' ? `"${start}"${length}` : `${type}${count} ${start}`.trimEnd(),
+  );
+  if (expiresAt === undefined) return content;
+  const time = expiryDate(expiresAt)
+    .replace('T', ' ')
+    .replace(/(\.000)?Z$/, ' UTC');
+  return joinTexts([content, text('expires {0}', time)], ', ') ?? content;
+}

@@ -1,0 +1,201 @@
+/** Finds the keys that a partial restore has to write, and checks that the topology can take them. */
+
+import { inspectContainer } from '../../../core/docker/containers/containers';
+import { Failure } from '../../../core/model/failure';
+import { formatCount } from '../../../core/model/format';
+import { containerRoomProblem, roomProblem } from '../../../core/model/memory-limits';
+import type { Bytes } from '../../../core/model/slots/key-names';
+import { type Text, text } from '../../../core/model/text';
+import { hasContainer } from '../../../core/model/topology';
+import { groupBy } from '../../../core/model/util/collections';
+import { type DigestLine, digestLine, NO_KEY } from '../../compare-data/key-digests';
+import {
+  existingKeys,
+  type KeyPage,
+  keyBuffer,
+  packStrings,
+  scanPages,
+  unpackStrings,
+} from '../../compare-data/key-pages';
+import { runIn, type Server, sum } from '../../compare-data/keyspace';
+import type { Work } from '../../nodes/node-handle';
+import { readMemory } from '../../nodes/node-state';
+import { askOwners, type Comparison } from '../diff/comparison';
+import type { KeyDifference } from '../diff/find-differences';
+import type { LoadedServer } from '../restore/loaded-server';
+import { type Master, progressCounter, type RestoreTarget } from '../restore/restore-target';
+
+/** Which keys of a backup to restore. With both `missing` and `pattern`, only the missing keys that match are added. */
+export interface KeySelection {
+  /** Adds the keys that the topology lacks, and replaces none. */
+  readonly missing?: boolean | undefined;
+  /** A glob, as in SCAN. Without `missing`, the keys that match are added or replaced. */
+  readonly pattern?: string | undefined;
+  /** Further keys, from a list of differences. Each is restored only if the topology still has what that list showed. */
+  readonly listed?: readonly Pick<KeyDifference, 'db' | 'key' | 'fingerprint'>[];
+}
+
+export const ABSENT: DigestLine = digestLine(NO_KEY);
+
+/** Keys to write. They stay packed, because there may be millions. */
+export class ChosenPage {
+  readonly #keys: Buffer;
+  readonly #fingerprints: Buffer;
+  readonly count: number;
+  /** How many of them replace a value. */
+  readonly replacements: number;
+
+  constructor(
+    readonly source: LoadedServer,
+    readonly db: number,
+    chosen: readonly (readonly [key: Bytes, fingerprint: DigestLine])[],
+  ) {
+    this.#keys = packStrings(chosen.map(([key]) => key));
+    this.#fingerprints = packStrings(chosen.map(([, fingerprint]) => fingerprint));
+    this.count = chosen.length;
+    this.replacements = chosen.filter(([, fingerprint]) => fingerprint !== ABSENT).length;
+  }
+
+  unpack(): KeyPage & { readonly fingerprints: readonly DigestLine[] } {
+    return { db: this.db, keys: unpackStrings(this.#keys), fingerprints: unpackStrings(this.#fingerprints) };
+  }
+}
+
+export interface ChosenKeys {
+  readonly pages: readonly ChosenPage[];
+  /** How many keys of the backup were selected, including those that need no restore. */
+  readonly selected: number;
+}
+
+const PAGE_KEYS = 1000;
+
+/** @throws Failure if the topology lacks the database of a key; Cancelled */
+export async function chooseKeys(
+  { operation }: Work,
+  comparison: Comparison,
+  { missing, pattern, listed = [] }: KeySelection,
+): Promise<ChosenKeys> {
+  const pages: ChosenPage[] = [];
+  let selected = listed.length;
+  const checked = progressCounter(operation, (count) =>
+    text('Looking for keys to restore: {0} checked', formatCount(count)),
+  );
+  for (const source of comparison.sources) {
+    const side = await comparison.sideOf(source);
+    const databases = missing || pattern !== undefined ? source.keys.keys() : [];
+    for await (const page of scanPages(side, databases, operation.signal, pattern)) {
+      const chosen = await comparison.retry(async (target) => {
+        await assertDatabase(comparison, page.db);
+        return missing
+          ? absentKeys(comparison, target, page)
+          : differingKeys(comparison, target, source, page);
+      });
+      pages.push(new ChosenPage(source, page.db, chosen));
+      selected += page.keys.length;
+      checked(page.keys.length);
+    }
+    for (const group of groupBy(listed, ({ db }) => db))
+      for (let at = 0; at < group.length; at += PAGE_KEYS) {
+        const { db } = group[0];
+        const some = group.slice(at, at + PAGE_KEYS);
+        await assertDatabase(comparison, db);
+        const isHere = await existingKeys(side, { db, keys: some.map(({ key }) => key) }, 'together');
+        const chosen = some
+          .filter((_, i) => isHere[i])
+          .map(({ key, fingerprint = ABSENT }) => [key, fingerprint] as const);
+        pages.push(new ChosenPage(source, db, chosen));
+      }
+  }
+  return { pages: pages.filter(({ count }) => count > 0), selected };
+}
+
+async function assertDatabase(comparison: Comparison, db: number): Promise<void> {
+  if (await comparison.hasDatabase(db)) return;
+  const { name } = comparison.masters.target.topology;
+  throw new Failure(text('{0} has no database {1}, but the data has keys in it', name, db), {
+    next: text(
+      'Nothing was changed. Choose a topology that has this database; most clusters have only database 0.',
+    ),
+  });
+}
+
+async function absentKeys(
+  comparison: Comparison,
+  target: RestoreTarget,
+  page: KeyPage,
+): Promise<[Bytes, DigestLine][]> {
+  const how = target.topology.shape === 'cluster' ? 'singly' : 'together';
+  const exists = await askOwners(target, page, async (owned) =>
+    existingKeys(await comparison.sideOf(owned.master), owned, how),
+  );
+  return page.keys.filter((_, i) => !exists[i]).map((key) => [key, ABSENT]);
+}
+
+async function differingKeys(
+  comparison: Comparison,
+  target: RestoreTarget,
+  source: LoadedServer,
+  page: KeyPage,
+): Promise<[Bytes, DigestLine][]> {
+  // The fingerprints come first. Otherwise, a client's write after the comparison would pass for the value to replace.
+  const fingerprints = await askOwners(target, page, (owned) => comparison.fingerprints(owned.master, owned));
+  const verdicts = await comparison.compare(target, source, page);
+  return page.keys.flatMap((key, i): [Bytes, DigestLine][] =>
+    verdicts[i] === 'same' || verdicts[i] === 'extra' ? [] : [[key, fingerprints[i] ?? ABSENT]],
+  );
+}
+
+/** A sentence for each shard that would have to evict or refuse keys to take the chosen ones. @throws Failure, Cancelled */
+export async function roomProblems(
+  { monitor }: Work,
+  target: RestoreTarget,
+  pages: readonly ChosenPage[],
+): Promise<Text[]> {
+  const engine = await monitor.connect();
+  const problems: Text[] = [];
+  for (const master of target.masters) {
+    const memory = await readMemory(master.connection);
+    const containers = await Promise.all(
+      [master.node, ...master.replicas].filter(hasContainer).map(async ({ name, container }) => ({
+        name,
+        limit: (await inspectContainer(engine, container.id)).HostConfig.Memory ?? 0,
+      })),
+    );
+    if (memory.limit === 0 && containers.every(({ limit }) => limit === 0)) continue;
+    const bytes = await growthOf(master, target, pages);
+    const problem =
+      roomProblem(master.name, memory, bytes) ??
+      containers.flatMap(({ name, limit }) => containerRoomProblem(name, memory, bytes, limit) ?? [])[0];
+    if (problem) problems.push(problem);
+  }
+  return problems;
+}
+
+/** By how many bytes a master's data grows. */
+async function growthOf(
+  master: Master,
+  target: RestoreTarget,
+  pages: readonly ChosenPage[],
+): Promise<number> {
+  let bytes = 0;
+  for (const page of pages) {
+    const { db, keys } = page.unpack();
+    const commands = keys
+      .filter((key) => target.ownerOf(key) === master)
+      .map((key) => ['MEMORY', 'USAGE', keyBuffer(key)]);
+    const usageOn = async (server: Server, ...options: string[]): Promise<number> =>
+      sum(
+        (
+          await runIn(
+            server,
+            db,
+            commands.map((command) => [...command, ...options]),
+          )
+        ).map(Number),
+      );
+    // Measuring every element would hold up the clients of the master.
+    bytes +=
+      (await usageOn(page.source, 'SAMPLES', '0')) - (page.replacements > 0 ? await usageOn(master) : 0);
+  }
+  return Math.max(0, bytes);
+}

@@ -1,0 +1,228 @@
+import { formatCount } from '../../../core/model/format';
+import { evictionReport, type Memory } from '../../../core/model/memory-limits';
+import { parseInfo } from '../../../core/model/parse/info';
+import type { NodeSnapshot } from '../../../core/model/snapshot';
+import { type Text, text } from '../../../core/model/text';
+import { poll } from '../../../core/wait';
+import type { KeyBatch } from '../../compare-data/key-batch';
+import { existingKeys, packStrings } from '../../compare-data/key-pages';
+import { infoOf, type Server, sum, tryIn } from '../../compare-data/keyspace';
+import { isServerTrouble, type Work } from '../../nodes/node-handle';
+import { readMemory } from '../../nodes/node-state';
+import { settleAll } from '../../nodes/wait';
+import type { Comparison } from '../diff/comparison';
+import {
+  copyWithProtection,
+  hasProtectedKeys,
+  lostProtection,
+  type Send,
+} from '../restore/eviction-protection';
+import { unconfirmedReplicas } from '../restore/load-snapshot';
+import type { LoadedServer } from '../restore/loaded-server';
+import { batchesIn } from '../restore/restore-keys';
+import { type Master, progressCounter, type RestoreTarget } from '../restore/restore-target';
+import { ABSENT, type ChosenPage } from './choose-keys';
+import { writeUnlessChanged } from './write-unless-changed';
+
+/** The numbers of keys, as they were read back from the masters. */
+export interface WrittenKeys {
+  readonly added: number;
+  readonly replaced: number;
+  /** Left as they were, because a client had written them since they were chosen. */
+  readonly skipped: number;
+  /** Written, but changed, deleted or evicted since. */
+  readonly changedSince: number;
+  /** Their time had run out. */
+  readonly expired: number;
+  /** On evictions, replicas and values that could not be checked, in whole sentences. */
+  readonly remarks: readonly Text[];
+}
+
+/** A place in the replication stream of a shard. */
+interface Position {
+  readonly replicationId: string;
+  readonly offset: number;
+}
+
+/** What has become of each key of a page. */
+interface PageState {
+  readonly page: ChosenPage;
+  readonly isWritten: Uint8Array;
+  /** Where its master's stream was once the key had been written or skipped. Undefined while it has to be tried. */
+  readonly positions: (Position | undefined)[];
+}
+
+/** Enough for a replica that is connected, but not for a full synchronization. In ms. */
+const REPLICAS_MS = 10_000;
+
+/** Writes the chosen keys. After a failover, it writes again what the new master had not received. */
+export class KeyWriter {
+  readonly total: number;
+  readonly #states: readonly PageState[];
+  /** By node id, from before the first write. */
+  readonly #memoryBefore = new Map<string, Memory>();
+  #unprotected: Text | undefined;
+
+  constructor(
+    private readonly work: Work,
+    private readonly comparison: Comparison,
+    pages: readonly ChosenPage[],
+  ) {
+    this.total = sum(pages.map(({ count }) => count));
+    this.#states = pages.map((page) => ({
+      page,
+      isWritten: new Uint8Array(page.count),
+      positions: Array.from({ length: page.count }),
+    }));
+  }
+
+  countWritten(): number {
+    return sum(this.#states.map(({ isWritten }) => sum(isWritten)));
+  }
+
+  /** @throws Failure, Cancelled, and connection errors */
+  run(): Promise<WrittenKeys> {
+    const { operation } = this.work;
+    return this.comparison.retry(async (target) => {
+      await this.#forgetLostWrites(target);
+      for (const { node, connection } of target.masters)
+        if (!this.#memoryBefore.has(node.id)) this.#memoryBefore.set(node.id, await readMemory(connection));
+      const copied = progressCounter(operation, (count) =>
+        text('Restoring keys: {0} of {1}', formatCount(count), formatCount(this.total)),
+      );
+      for (const state of this.#states) {
+        await this.#writePage(target, state);
+        copied(state.page.count);
+      }
+      const remarks =
+        this.total === 0 ? [] : await settleAll(target.masters.map((one) => this.#remarksOn(one)));
+      const found = await this.#readBack(target);
+      await this.comparison.masters.assertUnchanged();
+      const unprotected = this.#unprotected ? [this.#unprotected] : [];
+      return { ...found, remarks: [...found.remarks, ...remarks.flat(), ...unprotected] };
+    });
+  }
+
+  /** Writing the others again would bring back a key that a client has deleted since. */
+  async #forgetLostWrites({ masters }: RestoreTarget): Promise<void> {
+    const reached = new Map<string | undefined, number>();
+    for (const info of await settleAll(masters.map((master) => infoOf(master, 'replication')))) {
+      reached.set(info.get('master_replid2'), Number(info.get('second_repl_offset')) - 1);
+      reached.set(info.get('master_replid'), Number(info.get('master_repl_offset')));
+    }
+    for (const { positions, isWritten } of this.#states)
+      positions.forEach((position, i) => {
+        if (!position || position.offset <= (reached.get(position.replicationId) ?? -1)) return;
+        positions[i] = undefined;
+        isWritten[i] = 0;
+      });
+  }
+
+  async #writePage(target: RestoreTarget, { page, positions, isWritten }: PageState): Promise<void> {
+    const { operation } = this.work;
+    const { source } = page;
+    const { db, keys, fingerprints } = page.unpack();
+    const pending = keys.filter((_, i) => positions[i] === undefined);
+    if (pending.length === 0) return;
+    const indexOf = new Map(keys.map((key, i) => [key, i]));
+    const write = async (master: Master, batch: KeyBatch): Promise<void> => {
+      const names = batch.keys();
+      const indexes = names.map((key) => indexOf.get(key.toString('latin1')) ?? 0);
+      await writeUnlessChanged(this.work, this.comparison, {
+        source,
+        master,
+        batch,
+        fingerprints: indexes.map((i) => fingerprints[i] ?? ABSENT),
+        onWritten(at) {
+          isWritten[indexes[at] ?? 0] = 1;
+        },
+      });
+      const written = names.filter((_, at) => isWritten[indexes[at] ?? 0]);
+      await this.#protect(source, master, db, written);
+      const position = await positionOf(master);
+      for (const i of indexes) positions[i] = position;
+    };
+    for await (const batch of batchesIn(source, db, packStrings(pending), operation.signal)) {
+      await operation.proveLock?.();
+      await settleAll(batch.groupBy(target.ownerOf).map(([master, own]) => write(master, own)));
+    }
+  }
+
+  async #protect(source: LoadedServer, master: Master, db: number, keys: readonly Buffer[]): Promise<void> {
+    if (!(await hasProtectedKeys(source.connection))) return;
+    const sendTo =
+      (server: Server): Send =>
+      (commands) =>
+        tryIn(server, db, commands);
+    await copyWithProtection(
+      keys,
+      { source: sendTo(source), target: sendTo(master) },
+      async () => {},
+      (why) => {
+        this.#unprotected ??= lostProtection(master.name, why);
+      },
+    );
+  }
+
+  /** Waits for the master's replicas. WAIT cannot do that, because large keys went over other connections. */
+  async #remarksOn(master: Master): Promise<Text[]> {
+    const { monitor, operation } = this.work;
+    const { replicationId, offset } = await positionOf(master);
+    const hasReceived = async ({ id }: NodeSnapshot): Promise<boolean> => {
+      try {
+        const info = parseInfo(String(await (await monitor.connectionTo(id)).run(['INFO', 'replication'])));
+        return (
+          info.get('master_replid') === replicationId && Number(info.get('master_repl_offset')) >= offset
+        );
+      } catch (error) {
+        if (isServerTrouble(error)) return false;
+        throw error;
+      }
+    };
+    const all = master.replicas.length;
+    const confirmed = await poll(
+      async () => sum((await settleAll(master.replicas.map(hasReceived))).map(Number)),
+      (count) => count === all,
+      { timeoutMs: REPLICAS_MS, everyMs: 20, signal: operation.signal },
+    );
+    const before = this.#memoryBefore.get(master.node.id);
+    const evictions = before && evictionReport(master.name, before, await readMemory(master.connection));
+    return [
+      ...(evictions ? [evictions] : []),
+      ...(confirmed < all ? [unconfirmedReplicas(master, confirmed, all)] : []),
+    ];
+  }
+
+  async #readBack(target: RestoreTarget): Promise<WrittenKeys> {
+    const { comparison } = this;
+    const counts = { added: 0, replaced: 0, skipped: 0, changedSince: 0, expired: 0 };
+    let unchecked = 0;
+    const checked = progressCounter(this.work.operation, (count) =>
+      text('Checking keys: {0} of {1}', formatCount(count), formatCount(this.total)),
+    );
+    for (const { page, isWritten } of this.#states) {
+      const { fingerprints, ...keys } = page.unpack();
+      const verdicts = await comparison.compare(target, page.source, keys);
+      const isAlive = await existingKeys(await comparison.sideOf(page.source), keys, 'together');
+      for (const [i, verdict] of verdicts.entries()) {
+        const isPlausible = verdict === 'unchecked' && isWritten[i] === 1;
+        if (isPlausible) unchecked++;
+        if (!isAlive[i]) counts.expired++;
+        else if (verdict === 'same' || isPlausible)
+          counts[fingerprints[i] === ABSENT ? 'added' : 'replaced']++;
+        else counts[isWritten[i] ? 'changedSince' : 'skipped']++;
+      }
+      checked(page.count);
+    }
+    const remark = text(
+      'For {0} keys with module data types, only the type and expiry could be checked.',
+      formatCount(unchecked),
+    );
+    return { ...counts, remarks: unchecked > 0 ? [remark] : [] };
+  }
+}
+
+async function positionOf(master: Server): Promise<Position> {
+  const info = await infoOf(master, 'replication');
+  return { replicationId: info.get('master_replid') ?? '', offset: Number(info.get('master_repl_offset')) };
+}

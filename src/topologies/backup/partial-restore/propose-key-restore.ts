@@ -1,0 +1,152 @@
+import type { Application } from '../../../core/application';
+import type { Backup } from '../../../core/model/backup';
+import { assertPossible } from '../../../core/model/conditions';
+import { formatCount } from '../../../core/model/format';
+import type { OperationContext } from '../../../core/model/operation-context';
+import type { TopologySnapshot } from '../../../core/model/snapshot';
+import { joinTexts, type Text, text } from '../../../core/model/text';
+import { queryTopology } from '../../find-topologies';
+import type { Proposal, Question } from '../../proposal';
+import { endedWith, runOperation } from '../../run-operation';
+import { keptAs, withSafetyBackup } from '../backup-layout';
+import { keyLabel } from '../diff/diff';
+import type { KeySelection } from './choose-keys';
+import {
+  type KeyRestoreProgress,
+  planKeyRestore,
+  type RestoredKeys,
+  restoreSomeKeys,
+} from './restore-some-keys';
+
+export interface KeyRestoreResult extends RestoredKeys {
+  /** Has no name of a key, and so may enter the activity. */
+  readonly what: Text;
+}
+
+export interface KeyRestoreProposal extends Proposal<KeyRestoreResult> {
+  /** Loads the backup to find the keys that would be written now. Changes nothing. @throws Failure, Cancelled */
+  preview(operation: OperationContext): Promise<Question & { readonly losses: readonly Text[] }>;
+}
+
+/** Plans to bring back some keys of a backup. @throws Failure */
+export async function proposeKeyRestore(
+  app: Application,
+  topology: TopologySnapshot,
+  backup: Backup,
+  selection: KeySelection,
+): Promise<KeyRestoreProposal> {
+  assertPossible(await queryTopology(app, topology.id), 'restore');
+  const { missing, pattern, listed = [] } = selection;
+  const mayReplace = (pattern !== undefined && !missing) || listed.some(({ fingerprint }) => fingerprint);
+  const title = text('Restore keys of "{0}" into {1}?', backup.name, topology.name);
+  const remarksFor = (replaces: boolean): Text[] => [
+    text(
+      'All other keys stay, and clients keep working. A key that a client writes meanwhile is left as it is.',
+    ),
+    ...(replaces ? [text('The values that are replaced are first saved in a new backup.')] : []),
+  ];
+  return {
+    title,
+    remarks: remarksFor(mayReplace),
+    lines: [],
+    run: (operation) => restoreKeysInto(app, topology, backup, selection, operation),
+    async preview(operation) {
+      const shown = { doing: restoringKeys(topology), exclusive: false, leavesNothing: true };
+      const { additions, replacements, examples, losses } = await runOperation(
+        app,
+        topology,
+        shown,
+        operation,
+        (own) => planKeyRestore({ monitor: app.monitor, operation: own }, backup, topology.id, selection),
+      );
+      const lines = examples.map((one) =>
+        one.replaces ? text('Replace {0}', keyLabel(one)) : text('Add {0}', keyLabel(one)),
+      );
+      const more = additions + replacements - lines.length;
+      return {
+        title,
+        remarks: [describeCounts(additions, replacements), ...remarksFor(replacements > 0)],
+        lines: more > 0 ? [...lines, text('and {0} more', formatCount(more))] : lines,
+        losses,
+      };
+    },
+  };
+}
+
+export const describeCounts = (additions: number, replacements: number): Text =>
+  text('Keys to add: {0}; to replace: {1}.', formatCount(additions), formatCount(replacements));
+
+export const restoringKeys = ({ name }: TopologySnapshot): Text => text('Restoring keys into {0}', name);
+
+async function restoreKeysInto(
+  app: Application,
+  topology: TopologySnapshot,
+  backup: Backup,
+  selection: KeySelection,
+  operation: OperationContext,
+): Promise<KeyRestoreResult> {
+  const { monitor, timeline } = app;
+  const progress: KeyRestoreProgress = {};
+  try {
+    const restored = await runOperation(
+      app,
+      topology,
+      { doing: restoringKeys(topology), effects: {} },
+      operation,
+      (own) => restoreSomeKeys({ monitor, operation: own }, backup, topology.id, selection, progress),
+    );
+    const ending = endedWith(summaryOf(restored, backup, selection))(remarksOn(restored));
+    const what = withSafetyBackup(ending, restored.safetyBackup);
+    timeline.note(topology.id, { severity: ending.severity, topic: 'data', what, nodes: [] });
+    return { ...restored, what };
+  } catch (error) {
+    const what = describeInterruption(backup, progress);
+    if (!what) throw error;
+    timeline.note(topology.id, { severity: 'warning', topic: 'data', what, nodes: [] });
+    (operation.onRemark ?? app.notify)(what);
+    throw error;
+  } finally {
+    await monitor.relistAfterwards();
+    await monitor.askAll(topology.id);
+  }
+}
+
+function summaryOf(
+  { added, replaced, selected }: RestoredKeys,
+  { name }: Backup,
+  { pattern }: KeySelection,
+): Text {
+  if (selected === 0 && pattern !== undefined) return text('No key of "{0}" matches the pattern', name);
+  return text(
+    'Restored keys of "{0}": {1} added, {2} replaced',
+    name,
+    formatCount(added),
+    formatCount(replaced),
+  );
+}
+
+function remarksOn({ skipped, changedSince, expired, remarks }: RestoredKeys): Text[] {
+  const counted: [number, Text][] = [
+    [skipped, text('Keys that changed meanwhile were left as they are: {0}.', formatCount(skipped))],
+    [
+      changedSince,
+      text('Further keys were restored, but have changed again since: {0}.', formatCount(changedSince)),
+    ],
+    [expired, text('Keys that expired meanwhile: {0}.', formatCount(expired))],
+  ];
+  return [...counted.flatMap(([count, remark]) => (count > 0 ? [remark] : [])), ...remarks];
+}
+
+/** Undefined if nothing was written. */
+function describeInterruption(
+  { name }: Backup,
+  { written, safetyBackup }: KeyRestoreProgress,
+): Text | undefined {
+  if (written === undefined) return undefined;
+  const stay = text(
+    'Restoring keys of "{0}" did not finish. Those that were written stay: at least {1}.',
+    name,
+    formatCount(written),
+  );
+  return joinTexts([stay, ...(safetyBackup === undefined ? [] : [keptAs(safetyBackup)])], ' ');
+}

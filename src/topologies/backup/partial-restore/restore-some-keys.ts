@@ -1,0 +1,121 @@
+import { listBackups } from '../../../core/docker/volumes/volumes';
+import type { Backup } from '../../../core/model/backup';
+import { formatCount } from '../../../core/model/format';
+import { refuseLoss } from '../../../core/model/operation-context';
+import { type Text, text } from '../../../core/model/text';
+import { sum } from '../../compare-data/keyspace';
+import { explained, type Work } from '../../nodes/node-handle';
+import { nameBeforeRestore } from '../backup-layout';
+import { createBackup } from '../create-backup';
+import { type Comparison, withComparison } from '../diff/comparison';
+import type { KeyDifference } from '../diff/find-differences';
+import {
+  ABSENT,
+  type ChosenKeys,
+  type ChosenPage,
+  chooseKeys,
+  type KeySelection,
+  roomProblems,
+} from './choose-keys';
+import { KeyWriter, type WrittenKeys } from './key-writer';
+
+/** What a partial restore would write now. */
+export interface KeyRestorePlan {
+  readonly additions: number;
+  readonly replacements: number;
+  /** The first few of them. */
+  readonly examples: readonly (Pick<KeyDifference, 'db' | 'key'> & { readonly replaces: boolean })[];
+  /** What it would refuse unless the loss is accepted. */
+  readonly losses: readonly Text[];
+}
+
+export interface RestoredKeys extends WrittenKeys {
+  /** How many keys of the backup were selected, including those that needed no restore. */
+  readonly selected: number;
+  /** The name of the backup that has the replaced values. Undefined if none was to be replaced. */
+  readonly safetyBackup: string | undefined;
+}
+
+/** How far a partial restore has come. Keys that it has written stay if it fails, since clients may have used them. */
+export interface KeyRestoreProgress {
+  /** Without those whose reply did not arrive. Undefined until writing begins. */
+  written?: number;
+  safetyBackup?: string;
+}
+
+const EXAMPLES = 20;
+
+/** Changes nothing. @throws Failure, Cancelled */
+export function planKeyRestore(
+  work: Work,
+  backup: Backup,
+  topologyId: string,
+  selection: KeySelection,
+): Promise<KeyRestorePlan> {
+  return withChosenKeys(work, backup, topologyId, selection, async (_, { pages }, losses) => {
+    const replacements = sum(pages.map((page) => page.replacements));
+    const examples = pages.values().flatMap(keysOf).take(EXAMPLES).toArray();
+    return { additions: sum(pages.map(({ count }) => count)) - replacements, replacements, examples, losses };
+  });
+}
+
+function keysOf(page: ChosenPage): KeyRestorePlan['examples'] {
+  const { db, keys, fingerprints } = page.unpack();
+  return keys.map((key, i) => ({ db, key, replaces: fingerprints[i] !== ABSENT }));
+}
+
+/**
+ * Restores some keys of a backup while clients keep working. It notes the values to replace, backs up the topology, and
+ * then replaces only values that are still the same. So whatever it overwrites is in that backup.
+ * @param progress is kept up to date, for the caller to report a failure or cancellation
+ * @throws LossRefused if the keys do not fit; Failure, Cancelled
+ */
+export function restoreSomeKeys(
+  work: Work,
+  backup: Backup,
+  topologyId: string,
+  selection: KeySelection,
+  progress: KeyRestoreProgress = {},
+): Promise<RestoredKeys> {
+  const { monitor, operation } = work;
+  return withChosenKeys(
+    work,
+    backup,
+    topologyId,
+    selection,
+    async (comparison, { pages, selected }, losses) => {
+      refuseLoss(operation, losses, text('Raise the memory limit.'));
+      if (pages.some(({ replacements }) => replacements > 0)) {
+        const { saved } = await listBackups(await monitor.connect(), operation.signal);
+        const name = nameBeforeRestore(comparison.masters.target.topology.name, monitor.now(), saved);
+        progress.safetyBackup = (await createBackup(monitor, topologyId, name, operation)).name;
+      }
+      const writer = new KeyWriter(work, comparison, pages);
+      operation.step(text('Restoring keys: {0} of {1}', '0', formatCount(writer.total)));
+      try {
+        return { ...(await writer.run()), selected, safetyBackup: progress.safetyBackup };
+      } finally {
+        progress.written = writer.countWritten();
+      }
+    },
+  );
+}
+
+function withChosenKeys<T>(
+  work: Work,
+  backup: Backup,
+  topologyId: string,
+  selection: KeySelection,
+  act: (comparison: Comparison, chosen: ChosenKeys, losses: readonly Text[]) => Promise<T>,
+): Promise<T> {
+  return withComparison(work, backup, topologyId, async (comparison) => {
+    const chosen = await chooseKeys(work, comparison, selection);
+    return act(
+      comparison,
+      chosen,
+      await comparison.retry((target) => roomProblems(work, target, chosen.pages)),
+    );
+  }).catch((error: unknown) => {
+    throw explained(text('{0} was not restored', backup.name), error);
+  });
+}

@@ -1,0 +1,109 @@
+/**
+ * Names of keys travel to and from scripts in one MessagePack string. With a Buffer for each name, the client library takes
+ * longer than the servers, and V8 grows its heap.
+ */
+
+import { throwIfCancelled } from '../../core/model/failure';
+import type { Bytes } from '../../core/model/slots/key-names';
+import { listOf, runIn, SCAN_COUNT, type ScriptServer } from './keyspace';
+
+/** Keys of one database. */
+export interface KeyPage {
+  readonly db: number;
+  readonly keys: readonly Bytes[];
+}
+
+export const keyBuffer = (key: Bytes): Buffer => Buffer.from(key, 'latin1');
+
+/** The first bytes of MessagePack's formats. In the `fix` formats, the low bits are the length. */
+const FIX_ARRAY = 0x90;
+const FIX_STRING = 0xa0;
+const STRING_8 = 0xd9;
+const STRING_16 = 0xda;
+const STRING_32 = 0xdb;
+const ARRAY_16 = 0xdc;
+const ARRAY_32 = 0xdd;
+
+const LENGTH_BYTES: Readonly<Record<number, number>> = {
+  [STRING_8]: 1,
+  [STRING_16]: 2,
+  [STRING_32]: 4,
+  [ARRAY_16]: 2,
+  [ARRAY_32]: 4,
+};
+
+const longHeader = (format: number, length: number): string =>
+  String.fromCharCode(format, length >>> 24, (length >>> 16) & 255, (length >>> 8) & 255, length & 255);
+
+/** What `cmsgpack.unpack` turns into a table. */
+export function packStrings(strings: readonly Bytes[]): Buffer {
+  let packed = longHeader(ARRAY_32, strings.length);
+  for (const one of strings) {
+    const { length } = one;
+    packed += (length < 32 ? String.fromCharCode(FIX_STRING + length) : longHeader(STRING_32, length)) + one;
+  }
+  return Buffer.from(packed, 'latin1');
+}
+
+/** Reads what `cmsgpack.pack` makes of a table of strings. */
+export function unpackStrings(packed: Buffer): Bytes[] {
+  const content = packed.toString('latin1');
+  let at = 0;
+  const readLength = (): number => {
+    const format = packed.readUInt8(at++);
+    if (format < STRING_8) return format - (format < FIX_STRING ? FIX_ARRAY : FIX_STRING);
+    const bytes = LENGTH_BYTES[format] ?? 0;
+    at += bytes;
+    return packed.readUIntBE(at - bytes, bytes);
+  };
+  return Array.from({ length: readLength() }, () => {
+    const length = readLength();
+    at += length;
+    return content.slice(at - length, at);
+  });
+}
+
+const SCAN = `local page = redis.call('SCAN', unpack(ARGV)) return {page[1], cmsgpack.pack(page[2])}`;
+
+/** The keys of some databases, a page at a time. @param pattern a glob, as in SCAN. @throws Failure, Cancelled */
+export async function* scanPages(
+  server: ScriptServer,
+  databases: Iterable<number>,
+  signal: AbortSignal,
+  pattern?: string,
+): AsyncGenerator<KeyPage> {
+  const scan = server.command ? [server.command, SCAN, '0'] : ['SCAN'];
+  const options = ['COUNT', SCAN_COUNT, ...(pattern === undefined ? [] : ['MATCH', pattern])];
+  for (const db of databases) {
+    let cursor = '0';
+    do {
+      throwIfCancelled(signal);
+      const [next, found] = listOf((await runIn(server, db, [[...scan, cursor, ...options]]))[0]);
+      cursor = String(next);
+      const keys = Buffer.isBuffer(found)
+        ? unpackStrings(found)
+        : listOf(found).flatMap((key) => (Buffer.isBuffer(key) ? [key.toString('latin1')] : []));
+      if (keys.length > 0) yield { db, keys };
+    } while (cursor !== '0');
+  }
+}
+
+/** One command for all keys is quicker, but a cluster node refuses it for keys of several slots. */
+const EXIST = `local keys, found = cmsgpack.unpack(ARGV[1]), {}
+local all = ARGV[2] == 'together' and #keys < 5000 and redis.call('EXISTS', unpack(keys))
+if all == #keys then return ('1'):rep(#keys) elseif all == 0 then return ('0'):rep(#keys) end
+for i, key in ipairs(keys) do found[i] = redis.call('EXISTS', key) == 1 and '1' or '0' end
+return table.concat(found)`;
+
+/** Whether each key exists. @param how `together` is not for cluster nodes. @throws Failure */
+export async function existingKeys(
+  server: ScriptServer,
+  { db, keys }: KeyPage,
+  how: 'together' | 'singly',
+): Promise<boolean[]> {
+  if (keys.length === 0) return [];
+  const commands = server.command
+    ? [[server.command, EXIST, '0', packStrings(keys), how]]
+    : keys.map((key) => ['EXISTS', keyBuffer(key)]);
+  return Array.from((await runIn(server, db, commands)).join(''), (digit) => digit === '1');
+}

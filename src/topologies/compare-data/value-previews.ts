@@ -1,0 +1,111 @@
+/** A script cuts each value on its server, so a huge one never reaches this process. */
+
+import { throwIfCancelled } from '../../core/model/failure';
+import type { Bytes } from '../../core/model/slots/key-names';
+import type { BytesReply } from '../../core/redis/reply';
+import type { Side } from './key-digests';
+import { type KeyPage, keyBuffer, packStrings } from './key-pages';
+import { LATEST_EXPIRY, listOf, runIn } from './keyspace';
+import { printableStart } from './printable-bytes';
+
+export interface ValuePreview {
+  /** The reply to TYPE. */
+  readonly type: string;
+  /** The bytes of a string, or the number of elements. Undefined for the types of modules. */
+  readonly size: number | undefined;
+  /** The beginning of the value, or a stream's last entry, on one line. Empty if it cannot be read. */
+  readonly start: string;
+  /** In ms since 1970. Undefined if it does not expire. */
+  readonly expiresAt: number | undefined;
+}
+
+const STRING_BYTES = 60;
+const ELEMENT_BYTES = 24;
+const ELEMENTS = 3;
+
+/** Clients wait while a script runs, and an element may be large. */
+const KEYS_AT_ONCE = 100;
+
+const SIZE_COMMANDS: Readonly<Record<string, string>> = {
+  string: 'STRLEN',
+  list: 'LLEN',
+  set: 'SCARD',
+  hash: 'HLEN',
+  zset: 'ZCARD',
+  stream: 'XLEN',
+};
+
+/** Returns type, expiry, size and first items for each key. An item keeps one byte more than is shown, to prove a cut. */
+const PREVIEWS = `local call, found = redis.call, {}
+local sizes = {${Object.entries(SIZE_COMMANDS).map(([type, command]) => `${type} = '${command}'`)}}
+local starts = {
+  string = function(key) return {call('GETRANGE', key, 0, ${STRING_BYTES})} end,
+  list = function(key) return call('LRANGE', key, 0, ${ELEMENTS - 1}) end,
+  set = function(key) return call('SSCAN', key, 0, 'COUNT', ${ELEMENTS})[2] end,
+  hash = function(key) return call('HSCAN', key, 0, 'COUNT', ${ELEMENTS})[2] end,
+  zset = function(key) return call('ZRANGE', key, 0, ${ELEMENTS - 1}, 'WITHSCORES') end,
+  stream = function(key) return (call('XREVRANGE', key, '+', '-', 'COUNT', 1)[1] or {'', {}})[2] end,
+}
+for i, key in ipairs(cmsgpack.unpack(ARGV[1])) do
+  local kind, items = call('TYPE', key).ok, {}
+  for j, item in ipairs(starts[kind] and starts[kind](key) or {}) do
+    if j > ${2 * ELEMENTS} then break end
+    items[j] = item:sub(1, ${STRING_BYTES + 1})
+  end
+  found[i] = {kind, math.min(call(ARGV[2], key), ${LATEST_EXPIRY}), sizes[kind] and call(sizes[kind], key) or false, items}
+end
+return found`;
+
+/** @returns undefined for a key that does not exist @throws Failure, Cancelled, and connection errors */
+export async function previewsOf(
+  server: Side,
+  { db, keys }: KeyPage,
+  signal: AbortSignal,
+): Promise<(ValuePreview | undefined)[]> {
+  const expiry = server.isExact ? 'PEXPIRETIME' : 'PTTL';
+  const readPlainly = async (name: Bytes): Promise<BytesReply> => {
+    const key = keyBuffer(name);
+    const [type = null, expires = null] = await runIn(server, db, [
+      ['TYPE', key],
+      [expiry, key],
+    ]);
+    const sizeCommand = SIZE_COMMANDS[String(type)];
+    const [size = null, ...items] = await runIn(server, db, [
+      ...(sizeCommand ? [[sizeCommand, key]] : []),
+      ...(sizeCommand === 'STRLEN' ? [['GETRANGE', key, '0', String(STRING_BYTES)]] : []),
+    ]);
+    return [type, expires, size, items];
+  };
+  const previews: (ValuePreview | undefined)[] = [];
+  for (let i = 0; i < keys.length; i += KEYS_AT_ONCE) {
+    throwIfCancelled(signal);
+    const some = keys.slice(i, i + KEYS_AT_ONCE);
+    const replies = server.command
+      ? listOf((await runIn(server, db, [[server.command, PREVIEWS, '0', packStrings(some), expiry]]))[0])
+      : await Promise.all(some.map(readPlainly));
+    previews.push(...replies.map((reply) => parsePreview(reply, server.isExact ? 0 : Date.now())));
+  }
+  return previews;
+}
+
+/** @param since the time from which the expiry counts, in ms since 1970 */
+function parsePreview(reply: BytesReply, since: number): ValuePreview | undefined {
+  const [kind, expires, count, found] = listOf(reply);
+  const type = String(kind);
+  if (type === 'none') return undefined;
+  const size = typeof count === 'number' ? count : undefined;
+  const items = listOf(found).flatMap((item) => (Buffer.isBuffer(item) ? [item.toString('latin1')] : []));
+  const expiresAt = Number(expires) < 0 ? undefined : since + Number(expires);
+  return { type, size, start: startOf(type, items, size ?? 0), expiresAt };
+}
+
+function startOf(type: string, items: readonly Bytes[], size: number): string {
+  if (type === 'string') return printableStart(items[0] ?? '', STRING_BYTES);
+  const words = items.map((item) => printableStart(item, ELEMENT_BYTES));
+  const elements =
+    type === 'list' || type === 'set'
+      ? words
+      : words.flatMap((word, i) => (i % 2 === 0 ? [`${word}: ${words[i + 1]}`] : []));
+  const shown = elements.slice(0, ELEMENTS);
+  return [...shown, ...(shown.length > 0 && size > shown.length ? ['…'] : [])].join(', ');
+}

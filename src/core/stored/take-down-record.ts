@@ -9,7 +9,7 @@ export function isTakeDownRecord(value: unknown): value is TakeDownRecord {
     return (
       isStrings([value.setting, value.value, value.masterName ?? '']) &&
       Object.hasOwn(HELD, String(value.setting)) &&
-      /^(\d+|no)$/.test(String(value.value))
+      /^[\w-]+$/.test(String(value.value))
     );
   if (value.files !== undefined && !(Array.isArray(value.files) && value.files.every(isRecord))) return false;
   if (value.kind === 'consent') return typeof value.startedAt === 'string';

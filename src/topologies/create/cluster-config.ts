@@ -1,3 +1,4 @@
+import { directivesIn, lastOf } from '../../core/model/config/directives';
 import { atLeast, type ServerVersion } from '../../core/model/images/server-version';
 import { SLOT_COUNT, type SlotRange } from '../../core/model/slot-ranges';
 import type { IntendedRole } from '../../core/model/snapshot';
@@ -114,14 +115,9 @@ export const formedCommands = (spec: ClusterSpec): string[][] => [
   ['CONFIG', 'REWRITE'],
 ];
 
-/** The value in the user's own configuration lines; the last one wins. */
-function noFailoverWanted(lines: readonly string[]): string | undefined {
-  return lines
-    .map((line) =>
-      /^\s*cluster-(?:replica|slave)-no-failover\s+"?(yes|no)"?\s*$/i.exec(line)?.[1]?.toLowerCase(),
-    )
-    .findLast((value) => value !== undefined);
-}
+/** The value in the user's own lines, whichever it is: servers add values, as Valkey 9.2 has `if-empty`. */
+const noFailoverWanted = (lines: readonly string[]): string | undefined =>
+  lastOf('cluster-replica-no-failover', directivesIn(lines.join('\n')))?.[0];
 
 /**
  * Splits the slots among masters into contiguous, even ranges, exactly as `redis-cli --cluster create` does

@@ -106,7 +106,7 @@ export async function holdAtStart({ monitor, topology }: Task, node: NodeSnapsho
   const { configFile, directives } = await readStartup(engine, id);
   const setting = promotionSetting(topology);
   const [value = setting === 'replica-priority' ? '100' : 'no'] = lastOf(setting, directives) ?? [];
-  if (configFile === undefined || value === HELD[setting]) return;
+  if (configFile === undefined || value.toLowerCase() === HELD[setting]) return;
   // The value of an earlier hold may have been set at run time, and so be newer than that in the file.
   if (!holdsIn(await readTakeDownRecords(engine, topology.id)).some((one) => one.node === node.id))
     await writeTakeDownRecord(engine, topology, recordOf(topology, node.id, { setting, value }));

@@ -25,6 +25,8 @@ describe('while a cluster is formed', () => {
     ['cluster-replica-no-failover yes', 'yes'],
     ['cluster-slave-no-failover "yes"', 'yes'],
     ['cluster-replica-no-failover no', 'no'],
+    ["cluster-replica-no-failover 'yes'", 'yes'],
+    ['cluster-replica-no-failover if-empty', 'if-empty'],
     ['# cluster-replica-no-failover yes', 'no'],
   ])('but stays as the user’s line “%s” wants it: %s', (line, wanted) => {
     const commands = formedCommands(spec({ extraConfig: ['maxclients 100', line] }));

@@ -4,6 +4,7 @@ import { text } from '../../../../src/core/model/text';
 import { isRecord } from '../../../../src/core/model/util/json';
 import { eventWords, tellsEvent } from '../../../../src/core/stored/event-texts';
 import { packRecords, readRecords, unpackRecords, writeRecords } from '../../../../src/core/stored/records';
+import { isTakeDownRecord } from '../../../../src/core/stored/take-down-record';
 
 const read = (...records: object[]) => readRecords(JSON.stringify(records));
 
@@ -37,4 +38,10 @@ test('events that were stored without an id are still told apart', () => {
 test('a label of a later format is not read, so that it is not replaced either', () => {
   const packed = deflateRawSync(JSON.stringify([{ format: 3 }])).toString('base64');
   expect(unpackRecords(packed, isRecord)).toBeUndefined();
+});
+
+test('a hold is read with any word that the user gave the setting, but not with further lines', () => {
+  const hold = { kind: 'hold', topology: 't', node: 'n', setting: 'cluster-replica-no-failover' };
+  const values = ['no', 'NO', 'if-empty', 'no\nrequirepass x', ''];
+  expect(values.filter((value) => isTakeDownRecord({ ...hold, value }))).toEqual(['no', 'NO', 'if-empty']);
 });

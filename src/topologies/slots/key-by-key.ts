@@ -201,12 +201,14 @@ async function moveBatch(context: BatchContext, batch: readonly CountedSlot[]): 
     if (kind !== 'new') keys[i] = (keys[i] ?? 0) - 1;
   };
   await empty({ ...context, onReplaced }, batch, movable);
+  // MIGRATE changes the source just as DEL does, so there, the two cannot be told apart.
+  const received = since.get(source)?.deletions ? await countKeys(target, slots) : undefined;
   await takeover.run(slots, wait);
   const hasHeard = async (): Promise<boolean> => !(await ownsAny(source, slots));
   if (context.byGossip) await poll(hasHeard, Boolean, { timeoutMs: GOSSIP_MS, everyMs: 10 });
   await setSlots(source, slots, { state: 'node', peer: target.clusterId }, wait);
   counter.end(source.id, target.id, slots, true);
-  await ledger.confirm({ target, slots, keys, since });
+  await ledger.confirm({ target, slots, keys, since, received });
 }
 
 /** How many keys each slot has now, on both nodes if it was open already. */

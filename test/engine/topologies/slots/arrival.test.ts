@@ -107,8 +107,30 @@ test('an atomic migration is canceled when its target begins to reject keys', as
   expect(await harm(fixture, t.id, KEYS)).toEqual(UNHARMED);
 });
 
-test('keys that an atomic migration has dropped stop the move after one slot', async () => {
-  const { to, move, moved } = await filled('redis:8.6');
+/** Has a client send DEL to both nodes until it is disposed of, for keys that do not exist in slots that stay. */
+async function keepDeleting(...nodes: readonly NodeSnapshot[]): Promise<AsyncDisposable> {
+  let isOver = false;
+  const deleteOnce = (): Promise<unknown> =>
+    Promise.all(
+      nodes.map((one) => fixture.run(one, 'DEL', `{${tags()[ownSlots(one)[0]?.[1] ?? 0]}}:absent`)),
+    );
+  await deleteOnce();
+  const deleting = (async () => {
+    // A target that needs a replica rejects DEL too.
+    for (; !isOver; await sleep(1))
+      await deleteOnce().catch((error) => expect(`${error}`).toMatch(/NOREPLICAS|LOADING/));
+  })();
+  return {
+    async [Symbol.asyncDispose]() {
+      isOver = true;
+      await deleting;
+    },
+  };
+}
+
+test('keys that an atomic migration has dropped stop the move after one slot, also while clients send DEL', async () => {
+  const { from, to, move, moved } = await filled('redis:8.6');
+  await using _client = await keepDeleting(from, to);
   around(/^CLUSTER MIGRATION IMPORT /, async (send) => {
     await needReplicas(to, 1);
     await send();
@@ -135,13 +157,17 @@ test('a target that begins to reject keys that move one by one loses none, and t
 testRows<[string, RegExp, number]>([
   ['the first batch', /^CLUSTER SETSLOT 0 NODE/, 1],
   forRelease(['an earlier batch', /^CLUSTER SETSLOT 1 IMPORTING/, 2]),
-])('keys of %s that vanish from the target fail the move', async (_, moment, slotsMoved) => {
-  const { t, to, move, moved } = await filled('redis:8.0');
-  await fixture.run(to, 'SAVE');
-  around(moment, () => debug(fixture, t, to, ['RELOAD', 'NOSAVE']));
-  await expect(move('keyByKey', [0, 1])).rejects.toThrow(`${KEYS} keys are missing on ${to.name}`);
-  expect(await moved()).toBe(slotsMoved);
-});
+])(
+  'keys of %s that vanish from the target fail the move, also while clients send DEL',
+  async (_, moment, slotsMoved) => {
+    const { t, from, to, move, moved } = await filled('redis:8.0');
+    await fixture.run(to, 'SAVE');
+    await using _client = await keepDeleting(from, to);
+    around(moment, () => debug(fixture, t, to, ['RELOAD', 'NOSAVE']));
+    await expect(move('keyByKey', [0, 1])).rejects.toThrow(`${KEYS} keys are missing on ${to.name}`);
+    expect(await moved()).toBe(slotsMoved);
+  },
+);
 
 testRows<[Server, MoveMethod]>([
   ['redis:8.6', 'atomic'],

@@ -5,6 +5,7 @@ import { listTopologyContainers } from '../../core/docker/containers/list-contai
 import type { Engine } from '../../core/docker/engine';
 import { readFile } from '../../core/docker/files/files';
 import { listLocalImages } from '../../core/docker/images/images';
+import { appliedRecordsIn, readAppliedCopy } from '../../core/docker/records/applied-records';
 import { openVolume } from '../../core/docker/volumes/volume-access';
 import { listTopologyVolumes, removeVolume } from '../../core/docker/volumes/volumes';
 import { DATA_DIR } from '../../core/model/config/node-paths';
@@ -55,10 +56,11 @@ export async function rebuildTopology(task: Task<Provisioner>, suggestedImage?: 
     const rows = (await listTopologyContainers(engine)).filter(
       ({ labels }) => labels?.topology === topology.id,
     );
-    const images = await knownImages(engine, topology);
+    const changed = await withPrunedRecord(engine, topology, left);
+    const images = await knownImages(engine, changed);
     if (images.length === 0) images.push(await imageForData(engine, left, suggestedImage, operation.signal));
     const [image = NEWEST_REDIS] = images;
-    const spec = topology.spec ?? specFromFiles(topology.name, image, left);
+    const spec = changed.spec ?? specFromFiles(topology.name, image, left);
     const owner = { topology: topology.id, name: topology.name, file: topology.file };
     const present = rows.flatMap((row) => row.labels ?? []);
     const labels = recoverLabels(owner, spec, left, present, nodeSpecs);
@@ -83,6 +85,19 @@ export async function rebuildTopology(task: Task<Provisioner>, suggestedImage?: 
   }
   if (topology.state !== 'complete') await markAll(monitor, topology.id);
   await coverAddresses(task, topology.id);
+}
+
+/** Without containers, the listing cannot read the copy of a changed spec. Its labels may name an image that is too old for the data. */
+async function withPrunedRecord(
+  engine: Engine,
+  topology: TopologySnapshot,
+  left: readonly LeftNode[],
+): Promise<TopologySnapshot> {
+  const eldest = left.find(({ addition }) => addition === undefined) ?? left[0];
+  if (!eldest || topology.nodes.length > 0) return topology;
+  if (appliedRecordsIn(await listTopologyVolumes(engine)).has(topology.id)) return topology;
+  const copy = await readAppliedCopy(engine, eldest.access);
+  return copy ? { ...topology, spec: copy.spec, unfinishedChange: copy.unfinished } : topology;
 }
 
 /** A second topology of the same name may have been created while the containers of the first were gone. */

@@ -1,18 +1,24 @@
 /**
  * Keeps the spec of a changed topology in the label of an empty volume. Labels cannot change, so each version is a new
- * volume, and the highest revision counts.
+ * volume, and the highest revision counts. A prune deletes such a volume, so each node also gets a copy in its own.
  */
 
+import { DATA_DIR } from '../../model/config/node-paths';
 import { machinesOf } from '../../model/machines';
 import type { AppliedRecord } from '../../model/observed/applied-record';
-import type { TopologySnapshot } from '../../model/snapshot';
+import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { readAppliedRecord } from '../../stored/applied-record';
 import type { Engine } from '../engine';
+import { ignoreNotFound } from '../engine-errors';
+import { putFiles, readPlainFile } from '../files/files';
 import { LABEL, writeTopologyLabels } from '../labels';
 import { createVolume, listVolumesWith, removeVolume, type VolumeRow, withLabel } from '../volumes/volumes';
 
 /** How the names of these volumes begin. */
 export const APPLIED_VOLUME = 'redis-topology-lab-spec-';
+
+/** In a node's data directory. Like the label, it has no secrets. */
+const COPY_FILE = '.topology-spec';
 
 const revisionOf = ({ name }: { readonly name: string }): number => Number(/-(\d+)$/.exec(name)?.[1] ?? 0);
 
@@ -46,4 +52,35 @@ export async function writeAppliedRecord(
     await createVolume(engine, { name: `${APPLIED_VOLUME}${id}-${++revision}`, labels });
   }
   for (const volume of old) await removeVolume(engine, volume.name);
+  await writeCopies(engine, nodes, record);
+}
+
+async function writeCopies(
+  engine: Engine,
+  nodes: readonly NodeSnapshot[],
+  { unfinished, ...record }: AppliedRecord,
+): Promise<void> {
+  // A copy is read only once, so it cannot tell whether a process is still at work.
+  const content = JSON.stringify({
+    ...record,
+    unfinished: unfinished && { ...unfinished, creator: undefined },
+  });
+  const file = { path: COPY_FILE, content, mode: 0o644, uid: 0, gid: 0 };
+  const containers = nodes.flatMap(({ container }) =>
+    container && !container.machineIsAway ? container : [],
+  );
+  await Promise.all(containers.map(({ id }) => putFiles(engine, id, DATA_DIR, [file]).catch(ignoreNotFound)));
+}
+
+/**
+ * The copy in the volume of a container, which need not be running. It counts only if the topology has no record in a label.
+ * A node that was added after the last change has none, but the labels of such a node have the changed spec.
+ * @throws Failure
+ */
+export async function readAppliedCopy(
+  engine: Engine,
+  containerId: string,
+): Promise<AppliedRecord | undefined> {
+  const file = await readPlainFile(engine, containerId, `${DATA_DIR}/${COPY_FILE}`);
+  return file && readAppliedRecord(file.content.toString());
 }

@@ -1,0 +1,48 @@
+import type { ContainerRow } from '../../docker/containers/container-row';
+import type { Engine } from '../../docker/engine';
+import { readAppliedCopy } from '../../docker/records/applied-records';
+import { warnOf } from '../../model/failure';
+import type { Log } from '../../model/log';
+import type { AppliedRecord } from '../../model/observed/applied-record';
+
+type Records = ReadonlyMap<string, AppliedRecord>;
+
+/** Finds the changed specs whose records a prune has deleted, from the copies in the nodes' volumes. */
+export class AppliedCopies {
+  /** By topology id, what was found. A copy changes only together with a new record, so it is read once. */
+  readonly #known = new Map<string, AppliedRecord | undefined>();
+
+  constructor(private readonly log: Log) {}
+
+  /**
+   * The records, and the copies of those that are missing. Never rejects: a copy that cannot be read is tried again next time.
+   * @param isUnchanged whether a topology is known to have the spec of its labels
+   */
+  async addTo(
+    engine: Engine,
+    records: Records,
+    rows: readonly ContainerRow[],
+    isUnchanged: (topologyId: string) => boolean,
+  ): Promise<Records> {
+    const nodes = rows.flatMap(({ labels, facts }) =>
+      labels && !facts.machineIsAway ? { ...labels, facts } : [],
+    );
+    const families = Map.groupBy(nodes, ({ topology }) => topology);
+    for (const id of this.#known.keys()) if (records.has(id) || !families.has(id)) this.#known.delete(id);
+    const unread = [...families].filter(([id]) => !records.has(id) && !this.#known.has(id));
+    await Promise.all(
+      unread.map(async ([id, family]) => {
+        // The engine handles one request for a container's files at a time, and the first is asked for its completion mark.
+        const [first, second] = family.toSorted((a, b) => a.index - b.index);
+        const node = second && second.addition === undefined ? second : first;
+        if (!node || isUnchanged(id)) return void this.#known.set(id, undefined);
+        await readAppliedCopy(engine, node.facts.id).then(
+          (copy) => this.#known.set(id, copy),
+          warnOf(this.log, `the spec in the volume of ${node.facts.name} could not be read`),
+        );
+      }),
+    );
+    const copies = [...this.#known].flatMap(([id, copy]) => (copy ? [[id, copy] as const] : []));
+    return new Map([...copies, ...records]);
+  }
+}

@@ -43,7 +43,6 @@ import { openTopology } from '../../topologies/find-topologies';
 import { loadedTopology } from '../../topologies/loaded-topology';
 import { LOG_LINES, logLines, readNodeLogs } from '../../topologies/nodes/node-logs';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
-import { planHeal } from '../../topologies/partition/plan-heal';
 import { proposeReshard } from '../../topologies/slots/migration';
 import type { NodeActionName } from '../../topologies/start-stop/node-actions';
 import { proposeNodeAction } from '../../topologies/start-stop/propose-node-action';
@@ -238,13 +237,12 @@ function testTopology(
     heal: ({ acceptLoss } = {}) =>
       run((topology) =>
         withoutBackups(app, topology, operation, async () => {
-          const losses = planHeal(topology)
-            .stakes.filter(({ needsBackup }) => needsBackup)
-            .map(({ node }) =>
-              text('{0} may discard writes, and the test library keeps no backup.', node.name),
-            );
+          const proposal = await proposeHeal(app, topology);
+          const losses = proposal.atStake.map((name) =>
+            text('{0} may discard writes, and the test library keeps no backup.', name),
+          );
           refuseLoss({ acceptLoss }, losses, NOTHING_CHANGED);
-          await proposeHeal(app, topology).run({ ...operation, acceptLoss });
+          await proposal.run({ ...operation, acceptLoss });
         }),
       ),
     reshard: (request, { acceptLoss } = {}) =>

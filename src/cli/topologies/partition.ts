@@ -34,11 +34,13 @@ export function addCommands(program: Command): void {
     .action(
       onTopology(async (invocation, topology) => {
         const { app, out, operation, options } = invocation;
-        const proposal = proposeHeal(app, topology);
+        const proposal = await proposeHeal(app, topology);
         if (options.dryRun) return showPlans(invocation, await checked(invocation, proposal));
         for (const remark of proposal.remarks) out.note(say(remark));
-        const { nodes, backups, summary, remarks } = await out.showSlowSteps(() => proposal.run(operation));
-        out.result({ nodes, backups, notes: remarks.map(say) }, [summary, ...remarks].map(say));
+        const { nodes, started, backups, summary, remarks } = await out.showSlowSteps(() =>
+          proposal.run(operation),
+        );
+        out.result({ nodes, started, backups, notes: remarks.map(say) }, [summary, ...remarks].map(say));
       }),
     );
 }

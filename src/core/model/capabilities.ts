@@ -67,7 +67,7 @@ export function nodeCapabilities(
   const switchable = role !== 'sentinel' && topology.state === 'complete' && present;
   const drainable = role === 'master' && switchable && ownSlots(node).length > 0;
   const found = discoveredCapabilities(node, topology);
-  return [
+  const all = [
     // Nothing can be done to a node that has no container here.
     ...(present ? ['node'] : []),
     ...(present || isReadOnly(topology) ? ['inspectable'] : []),
@@ -81,7 +81,31 @@ export function nodeCapabilities(
     ...(role === 'master' && canRemoveNodes(topology) ? ['replicable'] : []),
     ...(canRemoveNodes(topology) ? ['leavable'] : []),
   ];
+  return unlessPartitioned(all, topology);
 }
+
+/** What conditions.ts refuses until a partition is healed. */
+const REFUSED_IN_PARTITION: ReadonlySet<string> = new Set([
+  'startable',
+  'stoppable',
+  'drillable',
+  'switchable',
+  'drainable',
+  'replicable',
+  'leavable',
+  'startableAll',
+  'stoppableAll',
+  'movable',
+  'announceable',
+  'shardable',
+  'watchable',
+  'unwatched',
+]);
+
+const unlessPartitioned = <T extends string>(
+  all: readonly T[],
+  { partition }: TopologySnapshot,
+): readonly T[] => (partition ? all.filter((one) => !REFUSED_IN_PARTITION.has(one)) : all);
 
 /** Whether a node can in principle be partitioned from the others. The rest is up to the plan. */
 export const canPartition = (node: NodeSnapshot, topology: TopologySnapshot): boolean =>
@@ -176,7 +200,7 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (offersSolution(topology)) found.push('exerciseStep');
   if (topology.exercise && openStep(topology) === undefined) found.push('exerciseDone');
   if (able.has('stoppable')) found.push('stoppableAll');
-  return found;
+  return unlessPartitioned(found, topology);
 }
 
 /** The context value's words for {@link Growth}. */

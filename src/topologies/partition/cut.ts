@@ -2,16 +2,17 @@
 
 import { editFile } from '../../core/docker/containers/start-server';
 import { type Engine, isBuiltIn } from '../../core/docker/engine';
+import { SIDE_DOOR } from '../../core/docker/networks/observed-cut';
 import {
   hasSavedCut,
   isSameRun,
   markPartitionComplete,
   markPartitionUnfinished,
+  type PartitionRecord,
   presentRun,
   readPartitionRecord,
-  readPauseRecords,
   removePartitionRecord,
-  SIDE_DOOR,
+  stillPaused,
   writePartitionRecord,
 } from '../../core/docker/records/partition-records';
 import { withSetting } from '../../core/model/config/edit';
@@ -24,11 +25,11 @@ import { LockLost, type OperationContext } from '../../core/model/operation-cont
 import { addressOf, parseClientList } from '../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
-import { containerOf, hostOf, masterOf, observedRole } from '../../core/model/topology';
+import { containerOf, hostOf, masterOf, observedRole, replicationOf } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { explained, failWith, isServerTrouble, ownConnection, type Work } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
-import type { PartitionPlan } from './plan-partition';
+import { type PartitionPlan, replaceableMasters } from './plan-partition';
 import { assertRoutable, removeRouteSetters, setRoutes } from './routes';
 
 /** What a plan cannot know. It changes nothing. @throws Failure, Cancelled */
@@ -58,10 +59,23 @@ export async function cutOff({ monitor, operation }: Work, plan: PartitionPlan):
     bindTo === undefined ? undefined : await bindOf(monitor, existing(nodes[0])).catch(failWith(what));
   const blocked = bindTo === undefined ? others.map((node) => existing(hostOf(node))) : [];
   const cut = await settleAll(nodes.map((node) => presentRun(engine, node)));
+  const masters = await settleAll(
+    replaceableMasters(plan).map(async (node) => ({
+      ...(await presentRun(engine, node)),
+      stream: existing(replicationOf(node)).replicationId,
+    })),
+  );
   throwIfCancelled(operation.signal);
   await operation.proveLock?.();
   try {
-    await writePartitionRecord(engine, topology, { since: monitor.now(), nodes: cut, blocked, bind });
+    await writePartitionRecord(engine, topology, {
+      since: monitor.now(),
+      nodes: cut,
+      blocked,
+      bind,
+      masters,
+      paused: [],
+    });
     operation.step(text('Cutting off {0}', namesOf(nodes)));
     await settleAll(
       nodes.map(async (node) => {
@@ -104,42 +118,56 @@ async function leaveLoopback(monitor: NodeControl, node: NodeSnapshot, ip: strin
 
 /**
  * Removes a topology's partition, also an unfinished one. A master that was replaced then discards its writes.
- * @param settle runs once the nodes reach each other, while the partition is still recorded
  * @throws Failure; the record then remains, and running it again continues
  */
-export async function reconnect(
-  monitor: NodeControl,
-  topologyId: string,
-  { step, proveLock }: Pick<OperationContext, 'step' | 'proveLock'>,
-  settle?: () => Promise<void>,
-): Promise<void> {
+export async function reconnect(monitor: NodeControl, topologyId: string, operation: Steps): Promise<void> {
   const engine = await monitor.connect();
-  const record = await readPartitionRecord(engine, topologyId);
+  const topology = monitor.store.get(topologyId);
+  const record = topology && (await readPartitionRecord(engine, topology));
   if (!record) return;
   try {
-    const topology = await monitor.query(topologyId, { relist: true });
-    const { bind, blocked } = record;
-    const dead = bind === undefined ? await deadConnections(monitor, topology) : [];
-    await proveLock?.();
-    await settleAll([markPartitionUnfinished(engine, topologyId), removeRouteSetters(engine, topologyId)]);
-    step(text('Reconnecting the nodes'));
-    await settleAll(
-      record.nodes.map(async (cut) => {
-        const node = topology.nodes.find(({ id }) => id === cut.id);
-        if (bind !== undefined) return node && restoreBind(monitor, engine, node, bind);
-        if (await isSameRun(engine, cut)) await setRoutes(engine, topology, cut.container, 'del', blocked);
-      }),
-    );
-    await settleAll(dead.map((close) => close()));
-    await settle?.();
+    await removeCut(monitor, topologyId, record, operation);
     // Only a heal ends the pause that an interrupted one has left, so there must remain something to heal.
-    if (!settle && (await readPauseRecords(engine, topologyId)).length > 0) return;
-    step(text('Removing the record of the partition'));
-    await proveLock?.();
-    await removePartitionRecord(engine, topologyId);
+    if ((await stillPaused(engine, record)).length === 0) await removeRecord(monitor, topologyId, operation);
   } finally {
     await monitor.relistAfterwards();
   }
+}
+
+type Steps = Pick<OperationContext, 'step' | 'proveLock'>;
+
+/** Lets the nodes reach each other. The partition stays recorded, as unfinished. @throws Failure */
+export async function removeCut(
+  monitor: NodeControl,
+  topologyId: string,
+  { nodes, bind, blocked }: PartitionRecord,
+  { step, proveLock }: Steps,
+): Promise<void> {
+  const engine = await monitor.connect();
+  const topology = await monitor.query(topologyId, { relist: true });
+  const dead = bind === undefined ? await deadConnections(monitor, topology) : [];
+  await proveLock?.();
+  await settleAll([markPartitionUnfinished(engine, topologyId), removeRouteSetters(engine, topologyId)]);
+  step(text('Reconnecting the nodes'));
+  await settleAll(
+    nodes.map(async (cut) => {
+      const node = topology.nodes.find(({ id }) => id === cut.id);
+      if (bind !== undefined) return node && restoreBind(monitor, engine, node, bind);
+      if (await isSameRun(engine, cut)) await setRoutes(engine, topology, cut.container, 'del', blocked);
+    }),
+  );
+  await settleAll(dead.map((close) => close()));
+}
+
+/** @throws Failure */
+export async function removeRecord(
+  monitor: NodeControl,
+  topologyId: string,
+  { step, proveLock }: Steps,
+): Promise<void> {
+  step(text('Removing the record of the partition'));
+  await proveLock?.();
+  await removePartitionRecord(await monitor.connect(), existing(monitor.store.get(topologyId)));
 }
 
 /** The server comes first, so that no CONFIG REWRITE can put the setting back into the file. */

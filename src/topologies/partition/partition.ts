@@ -4,16 +4,16 @@ import { namesOf } from '../../core/model/node-names';
 import { isPartitioned } from '../../core/model/observed/partition';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../../core/model/sources';
-import { joinTexts, type Text, text } from '../../core/model/text';
-import { observedRole } from '../../core/model/topology';
+import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import { userAction } from '../../core/model/user-actions';
 import { selectNode } from '../../core/select-node';
 import type { Proposal } from '../proposal';
 import { runOperation } from '../run-operation';
 import { checkPartition, cutOff } from './cut';
-import { planHeal, type Stake } from './plan-heal';
-import { planPartition } from './plan-partition';
-import { type Healed, refuseUnseenLoss, runHeal } from './run-heal';
+import { findPartition } from './find-partition';
+import { mastersAtStake, planHeal, type Stake } from './plan-heal';
+import { planPartition, replaceableMasters } from './plan-partition';
+import { type Healed, NOT_PARTITIONED, refuseUnseenLoss, runHeal } from './run-heal';
 
 export interface Partitioned {
   /** The names of the nodes that are cut off. */
@@ -35,24 +35,23 @@ export function proposePartition(
   const ids = wanted.map((one) => selectNode(topology, one).id);
   const plan = planPartition(topology, ids);
   const names = namesOf(plan.nodes);
-  const planned = { ...topology, partition: { nodes: ids, since: 0 } };
   const summary = text('Cut off {0} from the other nodes. Clients still reach both sides.', names);
   const shown = {
     doing: text('Cutting off {0}', names),
+    // Announced, so that other windows do not take it for an interrupted one.
+    effects: {},
     entry: { nodes: ids, gathers: [], ended: () => ({ severity: 'warning' as const, what: summary }) },
   };
   return {
     title: text('Cut off {0} from the other nodes?', names),
     remarks: [
       text('Clients still reach both sides, until you use {0}.', userAction('heal')),
-      ...planHeal(planned)
-        .stakes.filter(({ node }) => observedRole(node) === 'master')
-        .map(({ node }) =>
-          text(
-            'The other side can replace {0}, which then discards the writes that it accepts meanwhile.',
-            node.name,
-          ),
+      ...replaceableMasters(plan).map((node) =>
+        text(
+          'The other side can replace {0}, which then discards the writes that it accepts meanwhile.',
+          node.name,
         ),
+      ),
     ],
     lines: [
       plan.bindTo === undefined
@@ -73,18 +72,32 @@ export interface HealOutcome extends Healed {
   readonly summary: Text;
 }
 
-/** Plans to end a partition. What a node will discard is backed up first. @throws Failure */
-export function proposeHeal(app: Application, topology: TopologySnapshot): Proposal<HealOutcome> {
-  if (isReadOnly(topology)) throw readOnlyFailure();
-  const nothing = text('Nothing to do: {0} is not partitioned.', topology.name);
-  if (!topology.partition) {
-    const run = async (): Promise<HealOutcome> => ({ nodes: [], backups: [], remarks: [], summary: nothing });
-    return { title: nothing, remarks: [], lines: [], run };
+export interface HealProposal extends Proposal<HealOutcome> {
+  /** The names of the running nodes that may discard writes, and are backed up. */
+  readonly atStake: readonly string[];
+}
+
+/**
+ * Plans to end a partition, and to start the nodes that have stopped meanwhile. What a node will discard is backed up first.
+ * @throws Failure
+ */
+export async function proposeHeal(app: Application, listed: TopologySnapshot): Promise<HealProposal> {
+  if (isReadOnly(listed)) throw readOnlyFailure();
+  const nothing = text('Nothing to do: {0} is not partitioned.', listed.name);
+  const found = listed.partition ? undefined : await findPartition(app.monitor, listed);
+  const cutIds = listed.partition?.nodes ?? found?.record.nodes.map(({ id }) => id);
+  if (!cutIds) {
+    const run = async (): Promise<HealOutcome> => ({ ...NOT_PARTITIONED, summary: nothing });
+    return { title: nothing, remarks: [], lines: [], atStake: [], run };
   }
+  const topology =
+    found && !found.isRecorded
+      ? { ...listed, partition: { nodes: cutIds, since: found.record.since } }
+      : listed;
   const cut = topology.nodes.filter((node) => isPartitioned(topology, node));
   const plan = planHeal(topology);
   const saved = plan.stakes.filter(({ needsBackup }) => needsBackup);
-  const masters = plan.stakes.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
+  const masters = mastersAtStake(plan);
   const ended = ({ summary, remarks }: HealOutcome) => ({
     severity: remarks.length > 0 ? ('warning' as const) : ('good' as const),
     what: joinTexts([summary, ...remarks], ' ') ?? summary,
@@ -94,7 +107,8 @@ export function proposeHeal(app: Application, topology: TopologySnapshot): Propo
     // Announced, so that other windows judge what was discarded only once they know its backup.
     effects: {},
     duringPartition: true,
-    entry: { nodes: cut.map(({ id }) => id), gathers: [], ended },
+    startsNodes: plan.stopped.length > 0,
+    entry: { nodes: cutIds, gathers: ['start' as const], ended },
   };
   const about = (nodes: readonly NodeSnapshot[], line: (names: string) => Text): Text[] =>
     nodes.length > 0 ? [line(namesOf(nodes))] : [];
@@ -108,7 +122,9 @@ export function proposeHeal(app: Application, topology: TopologySnapshot): Propo
         (names) => text('Back up the data of {0}', names),
       ),
       ...about(cut, (names) => text('Reconnect {0} to the other nodes', names)),
+      ...about(plan.stopped, (names) => text('Start {0}', names)),
     ],
+    atStake: saved.map(({ node }) => node.name),
     check: async (operation) => refuseUnseenLoss(plan, operation),
     run: (operation) =>
       runOperation(app, topology, shown, operation, async (own) => {
@@ -117,7 +133,9 @@ export function proposeHeal(app: Application, topology: TopologySnapshot): Propo
           'Healed the partition: {0} can reach the other nodes again.',
           healed.nodes.join(', '),
         );
-        return { ...healed, summary: healed.nodes.length > 0 ? done : nothing };
+        const summary =
+          healed.started.length > 0 ? text('{0} Started {1}.', done, nameList(healed.started)) : done;
+        return { ...healed, summary: healed.nodes.length > 0 ? summary : nothing };
       }),
   };
 }

@@ -1,4 +1,4 @@
-import { presentRun, readPauseRecords, writePauseRecord } from '../../core/docker/records/partition-records';
+import { presentRun, writePauseRecords } from '../../core/docker/records/partition-records';
 import { existing } from '../../core/model/failure';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
@@ -6,6 +6,7 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { timeLimits } from '../../core/time-limits';
 import { pauseCommands, RELEASE } from '../failover/failover-plan';
 import { failWith, ownConnection, type Task } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
 
 /** A pause that lapsed while this process stands still, or is gone, would let a doomed master accept writes. In ms. */
 const UNTIL_RESUMED_MS = 365 * 24 * 3600 * 1000;
@@ -15,24 +16,27 @@ export class PausedMasters {
   /** By node id. */
   readonly #connections = new Map<string, NodeConnection>();
 
-  constructor(private readonly task: Task) {}
+  /** @param left the ids of the nodes that an interrupted heal has paused, which may be replicas by now */
+  constructor(
+    private readonly task: Task,
+    left: readonly string[],
+  ) {
+    for (const node of task.topology.nodes.filter(({ id }) => left.includes(id)))
+      this.#connections.set(node.id, ownConnection(task.monitor, node));
+  }
 
-  /** Also takes over those of an interrupted heal, which may be replicas by now. @throws Failure */
+  /** @throws Failure */
   async pause(masters: readonly NodeSnapshot[]): Promise<void> {
     const { monitor, topology } = this.task;
     const engine = await monitor.connect();
-    const recorded = await readPauseRecords(engine, topology.id);
-    for (const node of topology.nodes.filter(({ id }) => recorded.includes(id)))
-      this.#connections.set(node.id, ownConnection(monitor, node));
-    for (const node of masters) {
-      if (!this.has(node)) {
-        await writePauseRecord(engine, topology, await presentRun(engine, node));
-        this.#connections.set(node.id, ownConnection(monitor, node));
-      }
+    const unrecorded = masters.filter((node) => !this.has(node));
+    const runs = await settleAll(unrecorded.map((node) => presentRun(engine, node)));
+    if (runs.length > 0) await writePauseRecords(engine, topology, runs);
+    for (const node of unrecorded) this.#connections.set(node.id, ownConnection(monitor, node));
+    for (const node of masters)
       await this.#order(node, existing(pauseCommands('pause', UNTIL_RESUMED_MS)[0])).catch(
         failWith(text('Writes could not be paused on {0}', node.name)),
       );
-    }
   }
 
   has({ id }: NodeSnapshot): boolean {

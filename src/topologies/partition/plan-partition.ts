@@ -6,6 +6,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
+import { mastersAtStake, planHeal } from './plan-heal';
 
 export interface PartitionPlan {
   readonly topology: TopologySnapshot;
@@ -55,4 +56,10 @@ export function planPartition(topology: TopologySnapshot, ids: readonly string[]
       },
     );
   return { topology, nodes, others, bindTo: shared && (shared.ip ?? '') };
+}
+
+/** The masters that will have the majority, and a replica to elect, on the other side. */
+export function replaceableMasters({ topology, nodes }: PartitionPlan): NodeSnapshot[] {
+  const planned = { ...topology, partition: { nodes: nodes.map(({ id }) => id), since: 0 } };
+  return mastersAtStake(planHeal(planned));
 }

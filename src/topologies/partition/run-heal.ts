@@ -1,18 +1,23 @@
 /**
  * Heals a partition so that every acknowledged write is afterwards on the master or in a backup. Masters that are at stake hold
  * back writes from before their backup until they are replicas, or until nobody doubts them any more, however long that takes.
+ * The record of the partition goes last, so another heal can take over after any step.
  */
 
-import { removePauseRecords } from '../../core/docker/records/partition-records';
+import {
+  markPartitionUnfinished,
+  type PartitionRecord,
+  removePauseRecords,
+  stillPaused,
+  writePartitionRecord,
+} from '../../core/docker/records/partition-records';
 import { isLoadingData } from '../../core/model/answers/node-answers';
-import type { Backup } from '../../core/model/backup';
-import { selfPeer } from '../../core/model/cluster-facts';
+import { startableNodes } from '../../core/model/capabilities';
+import { hasAllWritesOf } from '../../core/model/copies/compare-replies';
 import {
   afterChanges,
-  errorMessage,
-  existing,
   Failure,
-  NOTHING_CHANGED,
+  isFailure,
   nothingChanged,
   throwIfCancelled,
   warnOf,
@@ -20,34 +25,49 @@ import {
 import { namesOf } from '../../core/model/node-names';
 import { isUp } from '../../core/model/node-presence';
 import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
-import { addressOf, parseClientList } from '../../core/model/parse/client-list';
-import { answeredIn, parseClusterNodes } from '../../core/model/parse/cluster-nodes';
-import { fieldsOf, sentinelView } from '../../core/model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
-import { hostOf, isAt, mastersOf, observedRole, replicationOf, viewsOf } from '../../core/model/topology';
+import { render, type Text, text } from '../../core/model/text';
+import { hostOf, mastersOf, observedRole } from '../../core/model/topology';
 import { userAction } from '../../core/model/user-actions';
-import type { NodeControl } from '../../core/monitor/roles';
+import type { Provisioner } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { poll } from '../../core/wait';
-import { backUpNode, discardBackup } from '../backup/create-backup';
 import { DROP_CLIENTS, REWRITE } from '../failover/failover-plan';
-import { explained, isServerTrouble } from '../nodes/node-handle';
-import { reportingWait, settleAll } from '../nodes/wait';
-import { reconnect } from './cut';
+import { explained, type Task } from '../nodes/node-handle';
+import { reportingWait } from '../nodes/wait';
+import { removeCut, removeRecord } from './cut';
+import { findPartition } from './find-partition';
+import { HealBackups, type NodeBackup } from './heal-backups';
+import { trustedUntil } from './master-trust';
 import { PausedMasters } from './paused-masters';
-import { type HealPlan, planHeal, replacementOf, type Stake } from './plan-heal';
+import { type HealPlan, mastersAtStake, planHeal, replacementOf, type Stake } from './plan-heal';
+import {
+  afterRestarts,
+  holdOutdated,
+  recreateRemoved,
+  sentinelsToAsk,
+  startSentinels,
+  startStopped,
+  untilWritable,
+} from './stopped-nodes';
 
 export interface Healed {
   /** The names of the nodes that were cut off; none if there was no partition. */
   readonly nodes: readonly string[];
+  /** The names of the nodes that had stopped meanwhile, and run again. */
+  readonly started: readonly string[];
   /** What nodes had before they copied another master. */
-  readonly backups: readonly { readonly node: string; readonly backup: string }[];
+  readonly backups: readonly NodeBackup[];
   readonly remarks: readonly Text[];
 }
 
+export const NOT_PARTITIONED: Healed = { nodes: [], started: [], backups: [], remarks: [] };
+
 /** An election of sentinels takes up to 10 s, and a cluster keeps a master's FAIL for twice the node timeout. In ms. */
 const DECIDED_MS = 60_000;
+
+/** How often masters are paused until no further one is at stake. */
+const PAUSE_ATTEMPTS = 3;
 
 /** @throws LossRefused if a node may discard data that cannot be backed up */
 export function refuseUnseenLoss({ silent }: HealPlan, operation: OperationContext): void {
@@ -60,23 +80,31 @@ export function refuseUnseenLoss({ silent }: HealPlan, operation: OperationConte
   );
 }
 
-/** @throws LossRefused, Failure, Cancelled; the partition then remains, or is recorded as unfinished */
+/** @throws LossRefused, Failure, Cancelled; running it again continues */
 export async function runHeal(
-  monitor: NodeControl,
+  monitor: Provisioner,
   topologyId: string,
   operation: OperationContext,
 ): Promise<Healed> {
-  const topology = await monitor.query(topologyId, { relist: true, retry: true });
-  const { partition } = topology;
-  if (!partition) return { nodes: [], backups: [], remarks: [] };
-  const plan = planHeal(topology);
-  refuseUnseenLoss(plan, operation);
-  const masters = plan.stakes.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
-  using paused = new PausedMasters({ monitor, topology, operation });
+  const engine = await monitor.connect();
+  const listed = await monitor.query(topologyId, { relist: true, retry: true });
+  const found = await findPartition(monitor, listed);
+  if (!found) return NOT_PARTITIONED;
+  const { record } = found;
+  await operation.proveLock?.();
+  if (!found.isRecorded) await writePartitionRecord(engine, listed, record);
+  // If that fails, the start at the end says why, once the other nodes are healed.
+  await recreateRemoved({ monitor, topology: listed, operation }).catch(
+    warnOf(monitor.log, `creating the removed nodes of ${listed.name}`, isFailure),
+  );
+  const topology = await afterRestarts({ monitor, operation }, topologyId);
+  refuseUnseenLoss(planHeal(topology), operation);
+  const task = { monitor, topology, operation };
+  using paused = new PausedMasters(task, await stillPaused(engine, record));
   try {
-    const rest = await new Healing(monitor, topology, paused, operation).run(masters);
-    const nodes = topology.nodes.filter(({ id }) => partition.nodes.includes(id)).map(({ name }) => name);
-    return { nodes, ...rest };
+    const rest = await new Healing(task, record, paused).run();
+    const nodes = topology.nodes.filter((node) => record.nodes.some(({ id }) => id === node.id));
+    return { nodes: nodes.map(({ name }) => name), ...rest };
   } catch (error) {
     const left = topology.nodes.filter((node) => paused.has(node));
     throw afterChanges(
@@ -85,120 +113,127 @@ export async function runHeal(
         ? [text('Writes on {0} stay paused until you use {1} again.', namesOf(left), userAction('heal'))]
         : [],
     );
+  } finally {
+    await monitor.relistAfterwards();
   }
 }
 
-const streamOf = (node: NodeSnapshot): string | undefined => replicationOf(node)?.replicationId;
+const describeBackup = ({ node, backup }: NodeBackup): Text =>
+  text('The previous data of {0} is in the backup “{1}”.', node, backup);
 
 class Healing {
-  readonly #backups = new Map<string, Backup>();
+  readonly #backups: HealBackups;
   readonly #remarks: Text[] = [];
   /** The ids of the nodes that we have made replicas. */
   readonly #demoted = new Set<string>();
+  /** Only a complete partition keeps the other side from making a master discard its data at any moment. */
+  #isCutWhole: boolean;
 
   constructor(
-    private readonly monitor: NodeControl,
-    private readonly before: TopologySnapshot,
+    private readonly task: Task<Provisioner>,
+    private readonly record: PartitionRecord,
     private readonly paused: PausedMasters,
-    private readonly operation: OperationContext,
-  ) {}
+  ) {
+    const { partition } = task.topology;
+    this.#backups = new HealBackups(task, record.since);
+    this.#isCutWhole = partition?.nodes.length === record.nodes.length && !partition.isUnfinished;
+  }
 
-  async run(masters: readonly NodeSnapshot[]): Promise<Omit<Healed, 'nodes'>> {
-    const { monitor, operation } = this;
-    const stakes = await this.#secure(masters).catch(async (error: unknown) => {
-      // Only a complete partition keeps the other side from making a master discard its data at any moment.
-      if (!this.before.partition?.isUnfinished)
-        await this.#undo().catch(warnOf(monitor.log, `resuming the writes of ${this.before.name}`));
+  async run(): Promise<Omit<Healed, 'nodes'>> {
+    const { monitor, operation, topology: before } = this.task;
+    const { topology, stakes } = await this.#secure().catch(async (error: unknown) => {
+      if (this.#isCutWhole)
+        await this.#undo().catch(warnOf(monitor.log, `resuming the writes of ${before.name}`));
       throw error;
     });
-    // From here on, only the end lets clients write again, so it cannot be canceled.
+    // From here on, only the end of the pauses lets clients write again, so it cannot be canceled until then.
+    await holdOutdated({ ...this.task, topology }, this.record);
     for (const { node, winner, isDecided } of stakes) if (isDecided) await this.#demote(node, winner);
-    await reconnect(monitor, this.before.id, operation, () => this.#settle(stakes));
-    const backups = [...this.#backups].map(([node, { name }]) => ({ node, backup: name }));
-    const saved = backups.map(({ node, backup }) =>
-      text('The previous data of {0} is in the backup “{1}”.', node, backup),
+    await removeCut(monitor, before.id, this.record, operation);
+    const doubted = await this.#settle();
+    const started = await this.#startStopped();
+    const now = await this.#query();
+    await this.#backups.discardNeedless(now, doubted);
+    const backups = await this.#backups.list();
+    await removeRecord(monitor, before.id, operation);
+    const masters = mastersOf(now);
+    if (before.shape === 'replication' && masters.length > 1)
+      this.#remarks.push(
+        text('{0} are still masters. Use {1} to choose one.', namesOf(masters), userAction('repair')),
+      );
+    // A start names its own backups.
+    const unnamed = backups.filter(
+      ({ backup }) => !started.some((one) => render(one).includes(`“${backup}”`)),
     );
-    return { backups, remarks: [...saved, ...this.#remarks] };
+    return {
+      started: startableNodes(before).map(({ name }) => name),
+      backups,
+      remarks: [...unnamed.map(describeBackup), ...this.#backups.failures, ...started, ...this.#remarks],
+    };
   }
 
   #query(): Promise<TopologySnapshot> {
-    return this.monitor.query(this.before.id, { retry: true });
+    return this.task.monitor.query(this.task.topology.id, { retry: true });
   }
 
   /** Pauses the masters, and backs up what is at stake. */
-  async #secure(masters: readonly NodeSnapshot[]): Promise<readonly Stake[]> {
-    const { operation, paused } = this;
-    await paused.pause(masters);
-    // Only now do the offsets stand still.
-    const topology = await this.#query();
-    const plan = planHeal(topology);
-    refuseUnseenLoss(plan, operation);
-    if (plan.stakes.some(({ node }) => observedRole(node) === 'master' && !paused.has(node)))
-      throw new Failure(text('The masters changed while their writes were being paused'), {
-        next: nothingChanged(text('Try again.')),
-        remedies: ['retry'],
-      });
-    for (const { node, needsBackup } of plan.stakes) if (needsBackup) await this.#backUp(topology, node);
-    throwIfCancelled(operation.signal);
-    return plan.stakes;
+  async #secure(): Promise<{ topology: TopologySnapshot; stakes: readonly Stake[] }> {
+    const { monitor, operation, topology: before } = this.task;
+    await this.paused.pause(mastersAtStake(planHeal(before)));
+    const sentinels = sentinelsToAsk(before);
+    if (sentinels.length > 0) {
+      // A sentinel that starts has lost its routes, and may reach both sides.
+      this.#isCutWhole = false;
+      await markPartitionUnfinished(await monitor.connect(), before.id);
+      await startSentinels(this.task, sentinels);
+      await afterRestarts(this.task, before.id);
+    }
+    for (let attempt = 1; attempt <= PAUSE_ATTEMPTS; attempt++) {
+      // Only now do the offsets stand still.
+      const topology = await this.#query();
+      const plan = planHeal(topology);
+      refuseUnseenLoss(plan, operation);
+      const writable = mastersAtStake(plan).filter((node) => !this.paused.has(node));
+      await this.paused.pause(writable);
+      if (writable.length > 0) continue;
+      for (const { node, needsBackup } of plan.stakes)
+        if (needsBackup) await this.#backups.save(topology, node);
+      throwIfCancelled(operation.signal);
+      return { topology, stakes: plan.stakes };
+    }
+    throw new Failure(text('The masters changed while their writes were being paused'), {
+      next: nothingChanged(text('Try again.')),
+      remedies: ['retry'],
+    });
   }
 
   async #undo(): Promise<void> {
-    const { monitor, paused, before } = this;
-    await this.operation.proveLock?.();
-    await this.#discard([...this.#backups.keys()]);
-    for (const node of before.nodes) if (paused.has(node)) await paused.resume(node);
-    await removePauseRecords(await monitor.connect(), before.id);
-    await monitor.relistAfterwards();
-  }
-
-  async #backUp(topology: TopologySnapshot, node: NodeSnapshot): Promise<void> {
-    try {
-      this.#backups.set(
-        node.name,
-        await backUpNode(this.monitor, topology, node, this.operation, { isPaused: true }),
-      );
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      const loss = text('The previous data of {0} could not be backed up ({1}).', node.name, error.message);
-      if (!(await this.#hasCopiedSince(node))) refuseLoss(this.operation, [loss], NOTHING_CHANGED);
-      this.#remarks.push(loss);
-    }
-  }
-
-  /** A replica that an interrupted heal has reconnected may copy its master at any moment. Refusing then saves nothing. */
-  async #hasCopiedSince(node: NodeSnapshot): Promise<boolean> {
-    if (observedRole(node) !== 'replica') return false;
-    const found = (await this.#query()).nodes.find(({ id }) => id === node.id);
-    const now = found && replicationOf(found);
-    return now?.role === 'replica' && now.link === 'up' && now.replicationId !== streamOf(node);
-  }
-
-  async #discard(names: readonly string[]): Promise<void> {
-    for (const [name, backup] of this.#backups) {
-      if (!names.includes(name)) continue;
-      await discardBackup(this.monitor, await this.monitor.connect(), backup);
-      this.#backups.delete(name);
-    }
+    const { monitor, operation, topology } = this.task;
+    await operation.proveLock?.();
+    await this.#backups.discardAll();
+    for (const node of topology.nodes) if (this.paused.has(node)) await this.paused.resume(node);
+    await removePauseRecords(await monitor.connect(), topology);
   }
 
   /** Sentinels would take ten seconds to do it, and minutes for replicas. Cluster nodes do it at once. */
   async #demote(node: NodeSnapshot, winner: NodeSnapshot | undefined): Promise<void> {
-    if (!winner || this.before.shape !== 'sentinel') return;
-    this.operation.step(text('Making {0} a replica of {1}', node.name, winner.name));
+    const { operation, topology } = this.task;
+    if (!winner || topology.shape !== 'sentinel') return;
+    operation.step(text('Making {0} a replica of {1}', node.name, winner.name));
     const connection = await this.#connectionTo(node);
-    await this.operation.proveLock?.();
+    await operation.proveLock?.();
     await connection.run(['REPLICAOF', hostOf(winner) ?? '', String(winner.port)]);
     this.#demoted.add(node.id);
   }
 
   async #connectionTo(node: NodeSnapshot): Promise<NodeConnection> {
-    return this.paused.has(node) ? this.paused.connectionTo(node) : this.monitor.connectionTo(node.id);
+    return this.paused.has(node) ? this.paused.connectionTo(node) : this.task.monitor.connectionTo(node.id);
   }
 
-  /** Ends every pause, once the nodes reach each other again. */
-  async #settle(stakes: readonly Stake[]): Promise<void> {
-    const { paused, operation } = this;
+  /** Ends every pause, once the nodes reach each other again. @returns the masters that are still doubted */
+  async #settle(): Promise<NodeSnapshot[]> {
+    const { paused } = this;
+    const { operation } = this.task;
     const reconnectedAt = performance.now();
     const pace = { timeoutMs: DECIDED_MS, everyMs: 100, signal: NEVER };
     const look = (): Promise<NodeSnapshot[]> => this.#undecided(reconnectedAt);
@@ -225,81 +260,51 @@ class Healing {
       }
       if (paused.has(node)) await paused.resume(node);
     }
-    const masters = mastersOf(topology).filter((node) => !doubted.some(({ id }) => id === node.id));
-    // With another replication id, it has restarted or been a replica meanwhile.
-    const stays = ({ node }: Stake): boolean =>
-      masters.some((now) => now.id === node.id && streamOf(now) === streamOf(node));
-    await this.#discard(stakes.filter(stays).map(({ node }) => node.name));
-    if (topology.shape === 'replication' && masters.length > 1)
-      this.#remarks.push(
-        text('{0} are still masters. Use {1} to choose one.', namesOf(masters), userAction('repair')),
-      );
+    return doubted;
   }
 
   /** The masters that may still be replaced. Demotes those that have been, and resumes those that will not be. */
   async #undecided(reconnectedAt: number): Promise<NodeSnapshot[]> {
+    const { monitor, operation, topology: before } = this.task;
     const isOpen = (node: NodeSnapshot): boolean => this.paused.has(node) && !this.#demoted.has(node.id);
-    if (!this.before.nodes.some(isOpen)) return [];
-    const topology = await this.monitor.query(this.before.id);
+    if (!before.nodes.some(isOpen)) return [];
+    const topology = await monitor.query(before.id);
     // A node that was a master a moment ago loads only what its new master has sent.
     const masters = topology.nodes.filter(
       (node) => isOpen(node) && isUp(node) && observedRole(node) !== 'replica' && !isLoadingData(node),
     );
     for (const node of masters) {
       const winner = replacementOf(node, topology);
+      // Its pause can make the sentinels replace a master that was not at stake.
+      if (winner && !hasAllWritesOf(winner, node)) await this.#backups.save(topology, node);
       await this.#demote(node, winner);
       if (winner || !observedRole(node)) continue;
-      const until = await this.#trustedUntil(node, topology, reconnectedAt);
+      const connection = this.paused.connectionTo(node);
+      const until = await trustedUntil({ monitor, topology, operation }, node, connection, reconnectedAt);
       if (until > 0) await this.paused.resume(node, until);
     }
     return masters.filter(isOpen);
   }
 
-  /**
-   * Whether every node that could help to replace a master has it as one, and hears from it again.
-   * @returns 0 if not; otherwise the time from which its pause could make a sentinel doubt it again
-   */
-  async #trustedUntil(
-    master: NodeSnapshot,
-    topology: TopologySnapshot,
-    reconnectedAt: number,
-  ): Promise<number> {
-    const ask = async (node: NodeSnapshot): Promise<number> => {
-      const connection = await this.monitor.connectionTo(node.id);
-      if (topology.shape === 'cluster') {
-        const reply = String(await connection.run(['CLUSTER', 'NODES']));
-        const peer = parseClusterNodes(reply).peers.find(({ id }) => id === selfPeer(master)?.id);
-        const isWell = peer?.flags.includes('master') && !peer.flags.some((flag) => /^fail\??$/.test(flag));
-        return peer && isWell && answeredIn(reply).includes(peer.id) ? Number.POSITIVE_INFINITY : 0;
-      }
-      const name = viewsOf(node)[0]?.masterName;
-      if (name === undefined) return Number.POSITIVE_INFINITY;
-      const askedAt = performance.now();
-      const fields = existing(fieldsOf(await connection.run(['SENTINEL', 'MASTER', name])));
-      const { masterIp, masterPort, flags, downAfterMs } = sentinelView(fields, [], [], '');
-      const heardAt = askedAt - Number(fields.get('last-ok-ping-reply'));
-      const isWell = isAt(master, masterIp, masterPort) && !flags.some((flag) => /_down|failover/.test(flag));
-      return isWell && heardAt > reconnectedAt ? heardAt + downAfterMs : 0;
-    };
-    const others = topology.nodes.filter((node) => node !== master && node.container?.state === 'running');
-    try {
-      await this.#freeSentinels(master);
-      return others.every(observedRole) ? Math.min(...(await settleAll(others.map(ask)))) : 0;
-    } catch (error) {
-      if (!isServerTrouble(error)) throw error;
-      this.monitor.log.debug(`asking about ${master.name}: ${errorMessage(error)}`);
-      return 0;
+  /** @returns remarks */
+  async #startStopped(): Promise<Text[]> {
+    const { monitor, operation, topology: before } = this.task;
+    if (startableNodes(await this.#query()).length > 0) {
+      // A start refuses a topology that is partitioned. This record names no run that is cut off, but leaves something to heal.
+      const nodes = this.record.nodes.map((node) => ({ ...node, startedAt: '' }));
+      await operation.proveLock?.();
+      await writePartitionRecord(await monitor.connect(), before, { ...this.record, nodes, paused: [] });
+      await monitor.relist();
     }
-  }
-
-  /**
-   * The pause also holds back a sentinel's PUBLISH, and its pings behind that, so it would replace a healthy master. On a new
-   * connection, it pings first.
-   */
-  async #freeSentinels(master: NodeSnapshot): Promise<void> {
-    const connection = this.paused.connectionTo(master);
-    for (const client of parseClientList(String(await connection.run(['CLIENT', 'LIST']))))
-      if (client.name.startsWith('sentinel-') && client.command === 'publish')
-        await connection.batch([['CLIENT', 'KILL', 'ADDR', addressOf(client)]]);
+    const topology = await this.#query();
+    const backedUp = this.#backups.unchangedIn(topology).filter((node) => observedRole(node) === 'replica');
+    const task = { monitor, topology, operation };
+    const remarks = await startStopped(
+      task,
+      backedUp.map(({ id }) => id),
+    ).catch(async (error: unknown) => {
+      throw afterChanges(error, (await this.#backups.list()).map(describeBackup));
+    });
+    return [...remarks, ...(await untilWritable(task))];
   }
 }

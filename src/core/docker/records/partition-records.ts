@@ -1,11 +1,13 @@
 /**
  * An empty volume records a partition from before it is made until after it is healed, so that any process can undo it. A
  * second one exists only while the partition is known to be complete. Further ones name the masters whose writes a heal has paused.
+ * If a prune deletes them, the copy in the nodes' own volumes counts (partition-copy.ts).
  */
 
 import { randomUUID } from 'node:crypto';
 import { sets } from '../../model/config/directives';
 import { DATA_CONF } from '../../model/config/node-paths';
+import { ignoreFailure } from '../../model/failure';
 import { isPartitioned, type Partition } from '../../model/observed/partition';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { containerOf } from '../../model/topology';
@@ -16,22 +18,24 @@ import type { Engine } from '../engine';
 import { ignoreNotFound } from '../engine-errors';
 import { readPlainFile } from '../files/files';
 import { LABEL, writeTopologyLabels } from '../labels';
+import { observeCut, SIDE_DOOR } from '../networks/observed-cut';
 import { createVolume, listVolumesWith, removeVolume, type VolumeRow } from '../volumes/volumes';
+import { type IndexedContainer, readPartitionCopy, writePartitionCopy } from './partition-copy';
 
 /** How the names of these volumes begin. */
 export const PARTITION_VOLUME = 'redis-topology-lab-partition-';
-
-/**
- * Where a server listens instead of 127.0.0.1 while `bind` cuts it off. Programs in its container still reach it there,
- * and the address tells our setting from a user's.
- */
-export const SIDE_DOOR = '127.0.0.86';
 
 export interface CutNode {
   readonly id: string;
   readonly container: string;
   /** When its container was started, in the engine's words. Routes last only as long as that run. */
   readonly startedAt: string;
+}
+
+/** A node that was master when the cut was made. */
+export interface CutMaster extends CutNode {
+  /** Its replication id, which it forgets if it restarts. */
+  readonly stream: string;
 }
 
 export interface PartitionRecord {
@@ -42,9 +46,13 @@ export interface PartitionRecord {
   readonly blocked: readonly string[];
   /** Set if the node is cut off with `bind` instead: the value that it had. */
   readonly bind?: string | undefined;
+  /** The masters that the other side is able to replace. */
+  readonly masters: readonly CutMaster[];
+  /** The nodes whose writes a heal has paused. */
+  readonly paused: readonly CutNode[];
 }
 
-type Owner = Pick<TopologySnapshot, 'id' | 'name' | 'file'>;
+type Owner = Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'nodes'>;
 
 const recordOf = (topologyId: string): string => PARTITION_VOLUME + topologyId;
 
@@ -61,14 +69,23 @@ const write = (engine: Engine, { id: topology, name, file }: Owner, volume: stri
     labels: { ...writeTopologyLabels({ topology, name, file }), [LABEL.partition]: value },
   });
 
-/** Replaces the record of a partition that has ended by itself. @throws Failure */
+const containersOf = ({ nodes }: Owner): IndexedContainer[] =>
+  nodes.flatMap(({ container, index }) => (container ? [{ id: container.id, index }] : []));
+
+const writePauseVolume = (engine: Engine, owner: Owner, node: CutNode): Promise<void> =>
+  write(engine, owner, pausePrefixOf(owner.id) + randomUUID(), JSON.stringify(node));
+
+/** Replaces any earlier record. The copy comes first, and counts while the volumes are being replaced. @throws Failure */
 export async function writePartitionRecord(
   engine: Engine,
   owner: Owner,
   record: PartitionRecord,
 ): Promise<void> {
-  await removePartitionRecord(engine, owner.id);
-  await write(engine, owner, recordOf(owner.id), JSON.stringify(record));
+  const { paused, ...cut } = record;
+  await writePartitionCopy(engine, containersOf(owner), record);
+  await removeVolumes(engine, owner.id);
+  for (const node of paused) await writePauseVolume(engine, owner, node);
+  await write(engine, owner, recordOf(owner.id), JSON.stringify(cut));
 }
 
 /** @throws Failure */
@@ -79,60 +96,85 @@ export const markPartitionComplete = (engine: Engine, owner: Owner): Promise<voi
 export const markPartitionUnfinished = (engine: Engine, topologyId: string): Promise<void> =>
   removeVolume(engine, markOf(topologyId));
 
-/** @throws Failure */
-export const writePauseRecord = (engine: Engine, owner: Owner, node: CutNode): Promise<void> =>
-  write(engine, owner, pausePrefixOf(owner.id) + randomUUID(), JSON.stringify(node));
-
-/** The ids of the nodes whose writes may still be paused. @throws Failure */
-export const readPauseRecords = async (engine: Engine, topologyId: string): Promise<string[]> =>
-  pausedIn(engine, await listVolumesWith(engine, LABEL.partition), topologyId);
-
-/** A pause ends with the run of its server. */
-async function pausedIn(
+/** Adds nodes to those whose writes are recorded as paused. @throws Failure */
+export async function writePauseRecords(
   engine: Engine,
-  volumes: readonly VolumeRow[],
-  topologyId: string,
-): Promise<string[]> {
-  const nodes = pauseVolumesIn(volumes, topologyId)
-    .map(({ labels }) => parseJson(labels[LABEL.partition]))
-    .filter(isCutNode);
-  const arePaused = await Promise.all(nodes.map((node) => isSameRun(engine, node)));
-  return [...new Set(nodes.filter((_, i) => arePaused[i]).map(({ id }) => id))];
+  owner: Owner,
+  nodes: readonly CutNode[],
+): Promise<void> {
+  const record = await readPartitionRecord(engine, owner);
+  if (!record) return;
+  await writePartitionCopy(engine, containersOf(owner), { ...record, paused: [...record.paused, ...nodes] });
+  for (const node of nodes) await writePauseVolume(engine, owner, node);
+}
+
+/** The ids of the nodes whose writes may still be paused. A pause ends with the run of its server. @throws Failure */
+export async function stillPaused(engine: Engine, { paused }: PartitionRecord): Promise<string[]> {
+  const arePaused = await Promise.all(paused.map((node) => isSameRun(engine, node)));
+  return [...new Set(paused.filter((_, i) => arePaused[i]).map(({ id }) => id))];
 }
 
 /** @throws Failure */
-export async function removePauseRecords(engine: Engine, topologyId: string): Promise<void> {
+export async function removePauseRecords(engine: Engine, owner: Owner): Promise<void> {
+  const record = await readPartitionRecord(engine, owner);
+  if (record?.paused.length) await writePartitionCopy(engine, containersOf(owner), { ...record, paused: [] });
+  await removePauseVolumes(engine, owner.id);
+}
+
+async function removePauseVolumes(engine: Engine, topologyId: string): Promise<void> {
   for (const { name } of pauseVolumesIn(await listVolumesWith(engine, LABEL.partition), topologyId))
     await removeVolume(engine, name);
 }
 
-/** @throws Failure */
-export async function removePartitionRecord(engine: Engine, topologyId: string): Promise<void> {
+async function removeVolumes(engine: Engine, topologyId: string): Promise<void> {
   await markPartitionUnfinished(engine, topologyId);
-  await removePauseRecords(engine, topologyId);
   await removeVolume(engine, recordOf(topologyId));
+  await removePauseVolumes(engine, topologyId);
 }
 
-/** @throws Failure */
+/** The copy goes first, or other processes would take the end of the volumes for a prune. @throws Failure */
+export async function removePartitionRecord(engine: Engine, owner: Owner): Promise<void> {
+  await writePartitionCopy(engine, containersOf(owner), undefined);
+  await removeVolumes(engine, owner.id);
+}
+
+/** The record lasts until the partition is healed, even if restarts have ended the cut. @throws Failure */
 export const readPartitionRecord = async (
   engine: Engine,
-  topologyId: string,
+  owner: Owner,
 ): Promise<PartitionRecord | undefined> =>
-  recordIn(await listVolumesWith(engine, LABEL.partition), topologyId);
+  recordIn(await listVolumesWith(engine, LABEL.partition), owner.id) ??
+  validRecord(await readPartitionCopy(engine, containersOf(owner)));
 
-/** Anyone can write labels, so an invalid one yields undefined. Its addresses become arguments of a program. */
 function recordIn(volumes: readonly VolumeRow[], topologyId: string): PartitionRecord | undefined {
-  const value = parseJson(volumes.find(({ name }) => name === recordOf(topologyId))?.labels[LABEL.partition]);
+  const valueOn = (volume: VolumeRow | undefined): unknown => parseJson(volume?.labels[LABEL.partition]);
+  const cut = valueOn(volumes.find(({ name }) => name === recordOf(topologyId)));
+  const paused = pauseVolumesIn(volumes, topologyId).map(valueOn);
+  return isRecord(cut) ? validRecord({ ...cut, paused }) : undefined;
+}
+
+/** Anyone can write labels and files, so an invalid record yields undefined. Its addresses become arguments of a program. */
+function validRecord(value: unknown): PartitionRecord | undefined {
   if (!isRecord(value)) return undefined;
-  const { since, nodes, blocked, bind } = value;
+  const { since, nodes, blocked, bind, masters, paused } = value;
   if (typeof since !== 'number' || !Array.isArray(nodes) || !nodes.every(isCutNode)) return undefined;
   if (!Array.isArray(blocked) || !blocked.every((ip) => typeof ip === 'string' && /^[\d.]+$/.test(ip)))
     return undefined;
-  return { since, nodes, blocked, bind: typeof bind === 'string' ? bind : undefined };
+  return {
+    since,
+    nodes,
+    blocked,
+    bind: typeof bind === 'string' ? bind : undefined,
+    masters: Array.isArray(masters) ? masters.filter(isCutMaster) : [],
+    paused: Array.isArray(paused) ? paused.filter(isCutNode) : [],
+  };
 }
 
 const isCutNode = (value: unknown): value is CutNode =>
   isRecord(value) && [value.id, value.container, value.startedAt].every((word) => typeof word === 'string');
+
+const isCutMaster = (value: unknown): value is CutMaster =>
+  isCutNode(value) && 'stream' in value && typeof value.stream === 'string';
 
 /** @throws Failure */
 export async function presentRun(engine: Engine, node: NodeSnapshot): Promise<CutNode> {
@@ -168,31 +210,68 @@ export interface LeftPartition {
   readonly usesBind: boolean;
 }
 
-/** By the ids of the topologies in which some node is still cut off, or paused by a heal. @throws Failure */
+/**
+ * By the ids of the topologies in which some node is still cut off, or paused by a heal.
+ * @param suspects the ids of the topologies whose nodes may have a copy of a record. This function keeps it up to date
+ * @throws Failure
+ */
 export async function readPartitions(
   engine: Engine,
   volumes: readonly VolumeRow[],
   rows: readonly ContainerRow[],
+  suspects = new Set<string>(),
 ): Promise<Map<string, LeftPartition>> {
   const found = new Map<string, LeftPartition>();
-  const containerNow = ({ id }: CutNode): string | undefined =>
-    rows.find(({ labels }) => labels && `${labels.topology}/${labels.node}` === id)?.facts.id;
-  for (const topology of new Set(volumes.map(({ labels }) => labels[LABEL.topology] ?? ''))) {
-    const record = recordIn(volumes, topology);
-    if (!record) continue;
-    const areCut = await Promise.all(
-      record.nodes.map((node) => isStillCut(engine, record, node, containerNow(node))),
-    );
-    const cut = record.nodes.filter((_, i) => areCut[i]).map(({ id }) => id);
-    const paused = await pausedIn(engine, volumes, topology);
-    // Only healing ends the pause, so there must be something to heal even if the cut has ended by itself.
-    const nodes = cut.length > 0 ? cut : paused;
-    const isComplete = paused.length === 0 && volumes.some(({ name }) => name === markOf(topology));
-    const partition: Partition = { nodes, since: record.since, ...(!isComplete && { isUnfinished: true }) };
-    if (nodes.length > 0)
-      found.set(topology, { partition, usesBind: cut.length > 0 && record.bind !== undefined });
+  for (const { labels } of volumes) suspects.add(labels[LABEL.topology] ?? '');
+  for (const topology of suspects) {
+    const own = rows.filter(({ labels }) => labels?.topology === topology);
+    const left = await readPartition(engine, volumes, own, topology);
+    if (left) found.set(topology, left);
+    else suspects.delete(topology);
   }
   return found;
+}
+
+async function readPartition(
+  engine: Engine,
+  volumes: readonly VolumeRow[],
+  rows: readonly ContainerRow[],
+  topology: string,
+): Promise<LeftPartition | undefined> {
+  const containers = rows.map(({ facts, labels }) => ({ id: facts.id, index: labels?.index ?? 0 }));
+  const inVolumes = recordIn(volumes, topology);
+  const record = inVolumes ?? validRecord(await readPartitionCopy(engine, containers));
+  if (!record) return undefined;
+  const rowOf = ({ id }: CutNode): ContainerRow | undefined =>
+    rows.find(({ labels }) => `${topology}/${labels?.node}` === id);
+  const areCut = await Promise.all(
+    record.nodes.map((node) => isStillCut(engine, record, node, rowOf(node)?.facts.id)),
+  );
+  const cut = record.nodes.filter((_, i) => areCut[i]);
+  const paused = await stillPaused(engine, record);
+  // Only healing ends the pause, so there must be something to heal even if the cut has ended by itself.
+  const nodes = cut.length > 0 ? cut.map(({ id }) => id) : paused;
+  if (nodes.length === 0) return undefined;
+  const isWhole = inVolumes
+    ? volumes.some(({ name }) => name === markOf(topology))
+    : (await Promise.all(cut.map((node) => showsCut(engine, record, rowOf(node))))).every(Boolean);
+  const isUnfinished = paused.length > 0 || !isWhole;
+  return {
+    partition: { nodes, since: record.since, ...(isUnfinished && { isUnfinished }) },
+    usesBind: cut.length > 0 && record.bind !== undefined,
+  };
+}
+
+/** The copy does not say whether the cut was finished, so the node is asked. One that cannot tell may reach the others. */
+async function showsCut(
+  engine: Engine,
+  { bind, blocked }: PartitionRecord,
+  row: ContainerRow | undefined,
+): Promise<boolean> {
+  if (row?.facts.state !== 'running' || !row.labels) return false;
+  const cut = await observeCut(engine, row.facts.id, row.labels.port).catch(ignoreFailure);
+  if (!cut) return false;
+  return bind === undefined ? blocked.every((ip) => cut.blocked.includes(ip)) : cut.usesBind;
 }
 
 export function withPartition(topology: TopologySnapshot, left: LeftPartition | undefined): TopologySnapshot {

@@ -11,6 +11,9 @@ export const SENTINEL_CONF = `${DATA_DIR}/sentinel.conf`;
  */
 export const COMPLETE_MARK = '.topology-complete';
 
+/** During a partition, its record follows this line (partition-copy.ts). */
+export const COMPLETE_MARK_CONTENT = 'proven\n';
+
 /** Relative to a node's data directory. Whoever can read it can impersonate the node. */
 export const TLS_FOLDER = 'tls';
 

@@ -61,7 +61,8 @@ export const awaitsMaster = ({ replicas }: Shard, snapshot: TopologySnapshot): b
 
 /** @param snapshot from {@link asShown} */
 export function shownState(snapshot: TopologySnapshot, all: readonly Finding[]): ShownState {
-  const state = stateDuringOperations(snapshot, all);
+  const state =
+    stateOfPartitioning(snapshot, all) ?? stateDuringOperations(snapshot, withoutHealed(snapshot, all));
   const slow = snapshot.nodes.filter((node) => node.isSlow);
   if (slow.length === 0 || state.doing || snapshot.state !== 'complete') return state;
   const hasProblem =
@@ -74,6 +75,28 @@ export function shownState(snapshot: TopologySnapshot, all: readonly Finding[]):
   // An old answer confirms nothing, and that it contradicts newer ones is no problem.
   const sentence = text('{0}: {1}', shortNameList(slow), text('slow to reply'));
   return { health: { level: 'pending', sentence }, findings: state.findings, isExplained: true };
+}
+
+/** Findings may be a round behind the snapshot, so the one about a partition would outlast its heal. */
+function withoutHealed(snapshot: TopologySnapshot, all: readonly Finding[]): readonly Finding[] {
+  return snapshot.partition ? all : withoutPartition(all);
+}
+
+function withoutPartition(all: readonly Finding[]): readonly Finding[] {
+  const partition = all.find(({ rule }) => rule === 'partitioned');
+  return partition ? all.filter(({ id, causedBy }) => (causedBy ?? id) !== partition.id) : all;
+}
+
+/** While a cut is being made or healed, nobody can say which nodes reach each other, so the operation is shown instead. */
+function stateOfPartitioning(snapshot: TopologySnapshot, all: readonly Finding[]): ShownState | undefined {
+  const doing = snapshot.partition?.isUnfinished && snapshot.activities?.at(-1)?.doing;
+  if (!doing) return undefined;
+  return {
+    health: { level: 'pending', sentence: doing },
+    findings: withoutPartition(all),
+    doing,
+    isExplained: true,
+  };
 }
 
 function stateDuringOperations(snapshot: TopologySnapshot, all: readonly Finding[]): ShownState {

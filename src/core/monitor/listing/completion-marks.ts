@@ -2,7 +2,7 @@ import type { ContainerRow } from '../../docker/containers/container-row';
 import type { Engine } from '../../docker/engine';
 import { readFile, statFile } from '../../docker/files/files';
 import type { NodeLabels } from '../../docker/labels';
-import { COMPLETE_MARK, DATA_CONF, DATA_DIR } from '../../model/config/node-paths';
+import { COMPLETE_MARK, COMPLETE_MARK_CONTENT, DATA_CONF, DATA_DIR } from '../../model/config/node-paths';
 import { debugOf } from '../../model/failure';
 import type { Log } from '../../model/log';
 import { type LabeledNode, markHolders } from './topologies-from-labels';
@@ -28,6 +28,8 @@ export class CompletionMarks {
   readonly adding = new Set<string>();
   /** Ids of the topologies and additions that this window has abandoned. */
   readonly failed = new Set<string>();
+  /** Ids of the topologies whose marker file may also have the record of a partition. */
+  readonly mayBePartitioned = new Set<string>();
   /** When the marker file of a container was last found to be missing, ms. */
   readonly #unmarked = new Map<string, number>();
 
@@ -37,6 +39,7 @@ export class CompletionMarks {
   clear(): void {
     this.complete.clear();
     this.joined.clear();
+    this.mayBePartitioned.clear();
     this.#unmarked.clear();
   }
 
@@ -62,12 +65,13 @@ export class CompletionMarks {
     await Promise.all(
       open.map(async ({ labels, facts }) => {
         const unread = debugOf(this.log, `the marker file of ${facts.name} could not be read`);
-        const isMarked = await showsCompletion(engine, labels, facts.id).catch(unread);
-        if (!isMarked) {
+        const bytes = await markSize(engine, labels, facts.id).catch(unread);
+        if (bytes === undefined) {
           this.#unmarked.set(facts.id, now);
           return;
         }
         this.complete.add(labels.topology);
+        if (bytes > COMPLETE_MARK_CONTENT.length) this.mayBePartitioned.add(labels.topology);
         if (labels.addition !== undefined) this.joined.add(facts.id);
       }),
     );
@@ -85,13 +89,19 @@ const ownNodes = (rows: readonly ContainerRow[]): LabeledNode[] =>
   rows.flatMap(({ labels, facts }) => (labels ? [{ labels, facts }] : []));
 
 /**
- * Whether a node's volume shows that its creation was finished. If the first node is gone with the mark, it counts that
- * the next one was connected to the others: only a seed comes after that, and then every node has the mark.
+ * The bytes of a node's mark, or undefined if its volume does not show that its creation was finished. If the first node is
+ * gone with the mark, it counts that the next one was connected to the others: only a seed comes after that, and then every
+ * node has the mark.
  */
-async function showsCompletion(engine: Engine, labels: NodeLabels, containerId: string): Promise<boolean> {
-  if (await statFile(engine, containerId, `${DATA_DIR}/${COMPLETE_MARK}`)) return true;
-  if (labels.addition !== undefined || labels.index === 0 || labels.spec?.seeded) return false;
-  return wasConnected((await readFile(engine, containerId, DATA_CONF))?.toString() ?? '');
+async function markSize(
+  engine: Engine,
+  labels: NodeLabels,
+  containerId: string,
+): Promise<number | undefined> {
+  const mark = await statFile(engine, containerId, `${DATA_DIR}/${COMPLETE_MARK}`);
+  if (mark) return mark.bytes;
+  if (labels.addition !== undefined || labels.index === 0 || labels.spec?.seeded) return undefined;
+  return wasConnected((await readFile(engine, containerId, DATA_CONF))?.toString() ?? '') ? 0 : undefined;
 }
 
 /** Whether a node's configuration was saved by its server, which first happens when the nodes are connected. */

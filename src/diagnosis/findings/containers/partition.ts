@@ -27,7 +27,8 @@ export const partitioned = defineRule({
         return node && observation(node, words);
       }),
       remedy: text('Use {0}.', userAction('heal')),
-      explains: ['too-few-good-replicas'],
+      // An interrupted heal leaves writes paused, and ending that by hand would let a replaced master accept more of them.
+      explains: ['too-few-good-replicas', split.isUnfinished && 'writes-paused'],
     };
   },
 });

@@ -221,7 +221,7 @@ class StartPlanner {
     // Clients write to B by now, so A's data is backed up, and its start is not refused.
     const hasFailedOver =
       one.exit === 'crash' && one.masterUntil !== undefined && source.id === this.shard.named;
-    if (!action.comesBack && !hasFailedOver && order.isAhead(one, source))
+    if (!action.comesBack && !action.afterPartition && !hasFailedOver && order.isAhead(one, source))
       this.#losses.push({ kind: 'overwritten', node: one.id, other: source.id });
     else this.#backUp(one, source);
   }
@@ -230,7 +230,8 @@ class StartPlanner {
     const { order } = this;
     if (this.#backedUp.some((other) => order.covers(other, one) && !order.isVetoed(other, one))) return;
     this.#backedUp.push(one);
-    this.#steps.push({ kind: 'backUp', node: one.id, other: source.id });
+    if (!this.action.afterPartition?.backedUp.includes(one.id))
+      this.#steps.push({ kind: 'backUp', node: one.id, other: source.id });
   }
 
   /**

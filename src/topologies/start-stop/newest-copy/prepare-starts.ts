@@ -8,11 +8,11 @@ import { rest } from '../../../core/wait';
 import { failingOver } from '../../failover/plan-failover';
 import type { Task } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
-import { describeLoss, type Plan, stepsOf } from './decision';
+import { describeLoss, type Plan, type Start, stepsOf } from './decision';
 import { findShards } from './find-shards';
 import { ShardReader } from './shard-reader';
 
-export interface StartOptions {
+export interface StartOptions extends Pick<Start, 'afterPartition'> {
   /** It is the second half of a restart. */
   readonly comesBack?: boolean;
   /** It ends the fault of a drill, so it keeps the servers from no failover. */
@@ -34,7 +34,7 @@ export async function planStarts(
   topology: TopologySnapshot,
   nodes: readonly string[],
   operation: OperationContext,
-  { comesBack = false, isFault, unsaved }: StartOptions = {},
+  { comesBack = false, isFault, unsaved, afterPartition }: StartOptions = {},
 ): Promise<ShardPlan[]> {
   const starting = topology.nodes.filter(({ id }) => nodes.includes(id));
   // Its nodes have no roles or data yet.
@@ -51,7 +51,15 @@ export async function planStarts(
     // Servers in one container cannot be started apart.
     if (!isAffected || new Set(shard.nodes.map(({ container }) => container?.id)).size < 2) return [];
     const reader = new ShardReader(monitor, topology, shard, operation);
-    const action = { kind: 'start', nodes, acceptsLoss, comesBack, startsVoters, isLesson } as const;
+    const action = {
+      kind: 'start',
+      nodes,
+      acceptsLoss,
+      comesBack,
+      startsVoters,
+      isLesson,
+      afterPartition,
+    } as const;
     const planned = reader.plan(action, { unsaved });
     return planned.finally(() => reader.close()).then((plan) => ({ ...plan, reader }));
   });

@@ -32,12 +32,12 @@ async function main([job, lastStep = '', subject = '', backup = '']: readonly st
       writeSync(1, 'stopping\n');
       process.kill(process.pid, 'SIGSTOP');
     };
-    await proposeHeal(app, await readTopology(app, subject)).run({ signal: NEVER, step });
+    await (await proposeHeal(app, await readTopology(app, subject))).run({ signal: NEVER, step });
     if (hasStopped) process.exit(0);
   } else if (job === 'create') await setUpTopology(app, JSON.parse(subject), undefined, doomed);
   else if (job === 'partition')
     await proposePartition(app, await readTopology(app, subject), ['master']).run(doomed);
-  else if (job === 'heal') await proposeHeal(app, await readTopology(app, subject)).run(doomed);
+  else if (job === 'heal') await (await proposeHeal(app, await readTopology(app, subject))).run(doomed);
   else {
     const topology = await readTopology(app, subject);
     const { saved } = await listBackups(await app.monitor.connect());

@@ -107,7 +107,7 @@ export class PartitionLab extends AppFixture {
   }
 
   async heal(id: string, operation = work()): Promise<HealOutcome> {
-    return proposeHeal(this.app, await this.monitor.query(id)).run(operation);
+    return (await proposeHeal(this.app, await this.monitor.query(id))).run(operation);
   }
 
   /** The value of {@link KEY} in a backup, as a server loads it. */

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { startTopology } from '../../../../src/cli/library/start-topology';
+import { readPartitionRecord } from '../../../../src/core/docker/records/partition-records';
 import { listBackups } from '../../../../src/core/docker/volumes/volumes';
 import { existing } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
@@ -11,7 +12,7 @@ import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render, type Text } from '../../../../src/core/model/text';
 import { containerOf, hostOf, observedRole, sentinelNodes } from '../../../../src/core/model/topology';
 import { waitReady } from '../../../../src/topologies/create/bring-up';
-import { reconnect } from '../../../../src/topologies/partition/cut';
+import { removeCut } from '../../../../src/topologies/partition/cut';
 import { proposeHeal } from '../../../../src/topologies/partition/partition';
 import { accessAs } from '../../../fixtures/checked-data';
 import { cli, succeed } from '../../../fixtures/command-line';
@@ -49,9 +50,13 @@ async function splitBrain(shape: Shape, image: string, changes: Partial<Spec>): 
   expect(writer.last).toBeGreaterThan(atCut + 10);
   expect(writer.isConnected).toBe(true);
   await expect
-    .poll(async () => proposeHeal(lab.app, await lab.monitor.query(t.id)).remarks.map((one) => render(one)), {
-      timeout: 10_000,
-    })
+    .poll(
+      async () =>
+        (await proposeHeal(lab.app, await lab.monitor.query(t.id))).remarks.map((one) => render(one)),
+      {
+        timeout: 10_000,
+      },
+    )
     .toEqual([expect.stringContaining(`${old.name} will copy ${successor.name}, and discard`)]);
 
   const { backups } = await lab.heal(t.id);
@@ -111,6 +116,7 @@ test('a replica gets no write while it is cut off, and catches up without a back
 
   expect(JSON.parse(await succeed('heal', t.name, '--json'))).toEqual({
     nodes: [node.name],
+    started: [],
     backups: [],
     notes: [],
   });
@@ -234,9 +240,7 @@ test('healing goes on if a replica copies its master during its backup, which on
   // It cannot copy while it sends a password.
   await client.config('SET', 'masterauth', 'none');
   await client.replicaof(existing(hostOf(master)), master.port);
-  await expect(reconnect(lab.monitor, t.id, work(), () => Promise.reject(new Error('died')))).rejects.toThrow(
-    'died',
-  );
+  await removeCut(lab.monitor, t.id, existing(await readPartitionRecord(await lab.engine(), t)), work());
   const cli = `redis-cli -p ${node.port}`;
   const copy = `${cli} CONFIG SET masterauth ''; until ${cli} INFO | grep -q link_status:up; do sleep 0.1; done`;
   const step = (what: Text): void => {

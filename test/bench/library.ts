@@ -9,8 +9,8 @@ import { projectDir } from '../lab/paths';
 import type { Say } from '../lab/say';
 import { checkOut, install } from './release/install';
 
-/** Version 1.8.0. */
-const PEER = process.env.RELEASE_BENCH_COMMIT ?? '32e77003';
+/** Version 2.0.0. */
+const PEER = process.env.RELEASE_BENCH_COMMIT ?? '486183ad';
 const RUNS = 3;
 
 interface Times {
@@ -36,7 +36,7 @@ export async function run(say: Say): Promise<BenchResult> {
     };
     const [whole, end] = [compared('whole'), compared('afterRemove')];
     const rows = [
-      { what: 'the first example', ...whole, goal: 'ratio <= 0.33', met: whole.ratio <= 1 / 3 },
+      { what: 'the first example', ...whole, goal: 'ratio <= 1.1', met: whole.ratio <= 1.1 },
       { what: 'from remove() to the exit', ...end, goal: '<= 200 ms', met: end.ours <= 200 },
     ];
     return { section: 'library', rows };

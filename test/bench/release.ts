@@ -14,8 +14,8 @@ import { checkOut, install } from './release/install';
 
 const execute = promisify(execFile);
 
-/** Version 1.8.0. */
-const PEER = process.env.RELEASE_BENCH_COMMIT ?? '32e77003';
+/** Version 2.0.0. */
+const PEER = process.env.RELEASE_BENCH_COMMIT ?? '486183ad';
 const NODES = (process.env.RELEASE_BENCH_NODES ?? process.execPath).split(delimiter);
 const SHORT_RUNS = 11;
 const LONG_RUNS = 5;

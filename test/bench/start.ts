@@ -15,8 +15,8 @@ import { checkOut, install } from './release/install';
 
 const execute = promisify(execFile);
 
-/** Version 1.8.0. */
-const PEER = process.env.RELEASE_BENCH_COMMIT ?? '32e77003';
+/** Version 2.0.0. */
+const PEER = process.env.RELEASE_BENCH_COMMIT ?? '486183ad';
 const RUNS = Number(process.env.START_BENCH_RUNS ?? 3);
 const KEYS = 1_000_000;
 const PORT = 23_400;

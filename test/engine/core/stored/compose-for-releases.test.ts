@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ComposeProject } from '../../../fixtures/compose-project';
 import { forRelease, testRows } from '../../../fixtures/variants';
-import for180 from './compose-for-1.8.0.json';
+import for200 from './compose-for-2.0.0.json';
 import { expectAsRecorded, type Line } from './recorded-line';
 
 const COMPOSE = `services:
@@ -17,9 +17,9 @@ const COMPOSE = `services:
 
 // The answers were recorded from the release. Never record them again.
 testRows<[string, string, readonly Line[], boolean]>([
-  forRelease(['1.8.0', 'step by step', for180.stepByStep, true]),
-  ['1.8.0', 'at once', for180.atOnce, true],
-  forRelease(['1.8.0', 'without its file', for180.withoutFile, false]),
+  forRelease(['2.0.0', 'step by step', for200.stepByStep, true]),
+  ['2.0.0', 'at once', for200.atOnce, true],
+  forRelease(['2.0.0', 'without its file', for200.withoutFile, false]),
 ])(
   'a script for %s that repairs a Compose project %s gets the same exit codes, ids and JSON fields',
   async (_release, _how, script, hasFile) => {

@@ -8,7 +8,7 @@ import type { ApiPod } from '../../../../src/diagnosis/kubernetes/api-types';
 import { ByHand } from '../../../fixtures/by-hand';
 import { cli } from '../../../fixtures/command-line';
 import { forRelease, testRows } from '../../../fixtures/variants';
-import for180 from './kubernetes-for-1.8.0.json';
+import for200 from './kubernetes-for-2.0.0.json';
 import { expectAsRecorded, type Line } from './recorded-line';
 
 const hand = new ByHand();
@@ -93,8 +93,8 @@ afterAll(async () => {
 
 // The answers were recorded from the release. Never record them again.
 testRows<[string, readonly Line[]]>([
-  forRelease(['1.8.0', for180]),
-  ['1.8.0, in brief,', for180.filter(({ brief }) => brief)],
+  forRelease(['2.0.0', for200]),
+  ['2.0.0, in brief,', for200.filter(({ brief }) => brief)],
 ])(
   'a script for %s that reads a namespace gets the same exit codes, ids and JSON fields',
   async (_, script) => {

@@ -20,15 +20,9 @@ import { TimelineStorage } from '../../../../src/ui/core/panel/timeline-storage'
 import { Fixture, work } from '../../../fixtures/fixture';
 import { pathOf } from '../../../fixtures/restore-path';
 import { forRelease, testRows } from '../../../fixtures/variants';
-import { makeWith, type Release } from './make-with';
+import { makeWith, type Release, withoutEventIds } from './make-with';
 
 const CHANGES = { maxmemoryMb: 64, extraConfig: ['maxmemory-policy allkeys-lru'] };
-
-/** The release may have read what today's window stored meanwhile. Its texts carry ids, which only today's reader removes. */
-const withoutEventIds = (activity: readonly unknown[]): unknown[] =>
-  JSON.parse(JSON.stringify(activity), function (name, value) {
-    return name === 'id' && 'key' in this && 'args' in this ? undefined : value;
-  });
 
 testRows<[Release, Partial<Spec> | undefined]>([
   forRelease(['1.0.0', undefined]),
@@ -39,7 +33,8 @@ testRows<[Release, Partial<Spec> | undefined]>([
   forRelease(['1.5.0', CHANGES]),
   forRelease(['1.6.0', CHANGES]),
   forRelease(['1.7.0', CHANGES]),
-  ['1.8.0', CHANGES],
+  forRelease(['1.8.0', CHANGES]),
+  ['2.0.0', CHANGES],
 ])(
   'topologies of all shapes that %s made open with their data, backups and activity, and can be changed',
   async (version, changes) => {

@@ -21,6 +21,7 @@ const COMMITS = {
   '1.6.0': '7be961a6',
   '1.7.0': '2f13f38a',
   '1.8.0': '32e77003',
+  '2.0.0': '486183ad',
 };
 
 export type Release = keyof typeof COMMITS;
@@ -40,6 +41,8 @@ interface Made {
   readonly offered: readonly string[];
   /** The name of the topology whose run has died. */
   readonly abandoned?: string;
+  /** The activity after the act `splitBrain`. */
+  readonly activity?: readonly TimelineEntry[];
 }
 
 export interface Wanted {
@@ -48,6 +51,8 @@ export interface Wanted {
   readonly changes?: Partial<Spec> | undefined;
   /** A replication exercise, whose first step is done. */
   readonly exerciseSpec?: Spec;
+  /** Another exercise of the course, by the name of its file. Since 2.0.0. */
+  readonly course?: string;
   /** Runs with `reuse`, and how long ago they ended. */
   readonly offers?: readonly { readonly options: TopologyOptions; readonly agoMs: number }[];
   /** A run that dies with the process. */
@@ -61,12 +66,18 @@ export interface Wanted {
     | readonly ['backUp', topology: string]
     | readonly ['stopAll', topology: string]
     | readonly [
-        'stop' | 'kill' | 'startWithLoss' | 'dieInRestart' | 'dieInPause',
+        'stop' | 'kill' | 'startWithLoss' | 'dieInRestart' | 'dieInPause' | 'partition' | 'splitBrain',
         topology: string,
         nodeId: string,
       ]
     | readonly ['dieInRecreation', containerId: string];
 }
+
+/** The release may have read what today's window stored meanwhile. Its texts carry ids, which only today's reader removes. */
+export const withoutEventIds = (activity: readonly unknown[]): unknown[] =>
+  JSON.parse(JSON.stringify(activity), function (name, value) {
+    return name === 'id' && 'key' in this && 'args' in this ? undefined : value;
+  });
 
 /** Has the released code itself create the topologies. */
 export async function makeWith(version: Release, wanted: Wanted): Promise<Made> {
@@ -74,7 +85,8 @@ export async function makeWith(version: Release, wanted: Wanted): Promise<Made> 
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const commit = COMMITS[version];
   const limits = { timeoutMs: 180_000, cwd: folder };
-  const archive = ['-C', projectDir, 'archive', '-o', join(folder, 'src.tar'), commit, 'src', 'package.json'];
+  const paths = ['src', 'package.json', ...(version.startsWith('1.') ? [] : ['media/exercises'])];
+  const archive = ['-C', projectDir, 'archive', '-o', join(folder, 'src.tar'), commit, ...paths];
   if ((await tryRun('git', archive, limits)).code !== 0) throw new Unavailable('a clone with its history');
   await run('tar', ['xf', 'src.tar'], limits);
   symlinkSync(join(projectDir, 'node_modules'), join(folder, 'node_modules'), 'junction');

@@ -64,7 +64,8 @@ describeRows<[Release]>([
   forRelease(['1.5.0']),
   forRelease(['1.6.0']),
   forRelease(['1.7.0']),
-  ['1.8.0'],
+  forRelease(['1.8.0']),
+  ['2.0.0'],
 ])('of %s', (release) => {
   const make = (wanted: Wanted) => makeWith(release, wanted);
 
@@ -179,121 +180,124 @@ const findingsOf = async (name: string): Promise<string[]> =>
 const settingOf = async (at: NodeSnapshot, name: string) =>
   ((await fixture.run(at, 'CONFIG', 'GET', name)) as string[])[1];
 
-describeRows<[Release]>([forRelease(['1.5.0']), forRelease(['1.6.0']), forRelease(['1.7.0']), ['1.8.0']])(
-  'after an operation of %s',
-  (release) => {
-    const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
+describeRows<[Release]>([
+  forRelease(['1.5.0']),
+  forRelease(['1.6.0']),
+  forRelease(['1.7.0']),
+  forRelease(['1.8.0']),
+  ['2.0.0'],
+])('after an operation of %s', (release) => {
+  const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
 
-    async function make(shape: Shape, changes: Partial<Spec>) {
-      const spec = await newSpec(shape, changes);
-      await makeWith(release, { specs: [spec] });
-      return readTopology(app, spec.name);
-    }
+  async function make(shape: Shape, changes: Partial<Spec>) {
+    const spec = await newSpec(shape, changes);
+    await makeWith(release, { specs: [spec] });
+    return readTopology(app, spec.name);
+  }
 
-    async function withReplica(shape: Shape) {
-      const topology = await make(shape, shape === 'cluster' ? {} : { replicas: 1 });
-      const replica = node(topology, (one) => one === replicasOf(topology)[0]);
-      return { name: topology.name, master: headOf(topology), replica };
-    }
+  async function withReplica(shape: Shape) {
+    const topology = await make(shape, shape === 'cluster' ? {} : { replicas: 1 });
+    const replica = node(topology, (one) => one === replicasOf(topology)[0]);
+    return { name: topology.name, master: headOf(topology), replica };
+  }
 
-    const getsLastWrite = (replica: NodeSnapshot, keys: unknown) =>
-      expect.poll(() => fixture.run(replica, 'DBSIZE').catch(String), { timeout: 40_000 }).toBe(keys);
+  const getsLastWrite = (replica: NodeSnapshot, keys: unknown) =>
+    expect.poll(() => fixture.run(replica, 'DBSIZE').catch(String), { timeout: 40_000 }).toBe(keys);
 
-    testRows<[Shape, string, string]>([
-      ['sentinel', 'replica-priority', '7'],
-      forRelease(['cluster', 'cluster-replica-no-failover', 'no']),
-    ])(
-      'a held replica (%s) is reported, and gets its %s back when the master starts',
-      async (shape, setting, value) => {
-        const { name, master, replica } = await withReplica(shape);
-        await fixture.run(replica, 'CONFIG', 'SET', setting, value, 'masterauth', 'wrong');
-        await fixture.run(replica, 'CLIENT', 'KILL', 'TYPE', 'master');
-        await fixture.run(master, 'SET', '{b}last', 'write');
-        const keys = await fixture.run(master, 'DBSIZE');
-        await act('stop', name, master.id);
-        await fixture.run(replica, 'CONFIG', 'SET', 'masterauth', '');
-        expect(await settingOf(replica, setting)).not.toBe(value);
-        expect(await findingsOf(name)).toContain('held-back');
-        await succeed('start', name, '--wait');
-        await getsLastWrite(replica, keys);
-        expect(await settingOf(replica, setting)).toBe(value);
-      },
-    );
-
-    test('a replica that starts without the last write of its stopped master is held back', {
-      tags: ['release'],
-    }, async () => {
-      const { name, master, replica } = await withReplica('sentinel');
-      await act('stop', name, replica.id);
-      await fixture.run(master, 'SET', 'last', 'write');
+  testRows<[Shape, string, string]>([
+    ['sentinel', 'replica-priority', '7'],
+    forRelease(['cluster', 'cluster-replica-no-failover', 'no']),
+  ])(
+    'a held replica (%s) is reported, and gets its %s back when the master starts',
+    async (shape, setting, value) => {
+      const { name, master, replica } = await withReplica(shape);
+      await fixture.run(replica, 'CONFIG', 'SET', setting, value, 'masterauth', 'wrong');
+      await fixture.run(replica, 'CLIENT', 'KILL', 'TYPE', 'master');
+      await fixture.run(master, 'SET', '{b}last', 'write');
       const keys = await fixture.run(master, 'DBSIZE');
       await act('stop', name, master.id);
-      await succeed('start', name, replica.name);
+      await fixture.run(replica, 'CONFIG', 'SET', 'masterauth', '');
+      expect(await settingOf(replica, setting)).not.toBe(value);
       expect(await findingsOf(name)).toContain('held-back');
       await succeed('start', name, '--wait');
-      await readTopology(app, name);
       await getsLastWrite(replica, keys);
-      expect(await settingOf(replica, 'replica-priority')).toBe('100');
-    });
+      expect(await settingOf(replica, setting)).toBe(value);
+    },
+  );
 
-    test('sentinels get back the timeout that an interrupted restart has raised', {
-      tags: ['release'],
-    }, async () => {
-      const { name, master } = await withReplica('sentinel');
-      const timeouts = async () =>
-        sentinelViews(await readTopology(app, name)).map(({ view }) => view.downAfterMs);
-      const before = await timeouts();
-      await act('dieInRestart', name, master.id);
-      expect(await timeouts()).toEqual([120_001, 120_001, 120_001]);
-      await succeed('start', name, '--wait');
-      expect(await timeouts()).toEqual(before);
-    });
+  test('a replica that starts without the last write of its stopped master is held back', {
+    tags: ['release'],
+  }, async () => {
+    const { name, master, replica } = await withReplica('sentinel');
+    await act('stop', name, replica.id);
+    await fixture.run(master, 'SET', 'last', 'write');
+    const keys = await fixture.run(master, 'DBSIZE');
+    await act('stop', name, master.id);
+    await succeed('start', name, replica.name);
+    expect(await findingsOf(name)).toContain('held-back');
+    await succeed('start', name, '--wait');
+    await readTopology(app, name);
+    await getsLastWrite(replica, keys);
+    expect(await settingOf(replica, 'replica-priority')).toBe('100');
+  });
 
-    test('the backup of a key on both ends of an open slot restores the value that clients saw', {
-      tags: ['release'],
-    }, async () => {
-      const topology = await make('cluster', { replicasPerMaster: 0 });
-      const { name } = topology;
-      const [owner, other] = [headOf(topology), node(topology, (one) => one === topology.nodes.at(-1))];
-      const slot = String(await fixture.run(owner, 'CLUSTER', 'KEYSLOT', 'b'));
-      await fixture.run(
-        other,
-        'CLUSTER',
-        'SETSLOT',
-        slot,
-        'IMPORTING',
-        String(await fixture.run(owner, 'CLUSTER', 'MYID')),
-      );
-      await (await fixture.monitor.connectionTo(other.id)).batch([['ASKING'], ['SET', 'b', 'hidden']]);
-      expect(await fixture.run(other, 'CLUSTER', 'GETKEYSINSLOT', slot, '1')).toEqual(['b']);
-      await succeed('remove-backup', name);
-      await act('backUp', name);
-      for (const one of [owner, other]) await fixture.run(one, 'FLUSHALL');
-      await fixture.run(other, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
-      await succeed('restore', name, name, '--yes');
-      expect(await fixture.run(owner, 'GET', 'b')).toBe('value of b');
-    });
+  test('sentinels get back the timeout that an interrupted restart has raised', {
+    tags: ['release'],
+  }, async () => {
+    const { name, master } = await withReplica('sentinel');
+    const timeouts = async () =>
+      sentinelViews(await readTopology(app, name)).map(({ view }) => view.downAfterMs);
+    const before = await timeouts();
+    await act('dieInRestart', name, master.id);
+    expect(await timeouts()).toEqual([120_001, 120_001, 120_001]);
+    await succeed('start', name, '--wait');
+    expect(await timeouts()).toEqual(before);
+  });
 
-    test('the empty container of an interrupted repair is reported, and the old one keeps its data', {
-      tags: ['release', 'docker'],
-    }, async () => {
-      const hand = new ByHand();
-      onTestFinished(() => hand.dispose(), 60_000);
-      const id = await hand.run('a', 'redis:8.0', 'redis-server', '--appendonly', 'yes');
-      await hand.discover();
-      await hand.cli('a', 'SET', 'b', 'kept');
-      const { name } = hand.of('a');
-      await act('dieInRecreation', id);
-      await hand.docker('start', id);
-      expect(await findingsOf(name)).toContain('set-aside');
-      await succeed('repair', name, '--yes');
-      expect(await hand.docker('ps', '-aq', '--no-trunc', '--filter', `name=${hand.prefix}`)).toBe(id);
-      expect(await hand.cli('a', 'GET', 'b')).toBe('kept');
-    });
-  },
-);
+  test('the backup of a key on both ends of an open slot restores the value that clients saw', {
+    tags: ['release'],
+  }, async () => {
+    const topology = await make('cluster', { replicasPerMaster: 0 });
+    const { name } = topology;
+    const [owner, other] = [headOf(topology), node(topology, (one) => one === topology.nodes.at(-1))];
+    const slot = String(await fixture.run(owner, 'CLUSTER', 'KEYSLOT', 'b'));
+    await fixture.run(
+      other,
+      'CLUSTER',
+      'SETSLOT',
+      slot,
+      'IMPORTING',
+      String(await fixture.run(owner, 'CLUSTER', 'MYID')),
+    );
+    await (await fixture.monitor.connectionTo(other.id)).batch([['ASKING'], ['SET', 'b', 'hidden']]);
+    expect(await fixture.run(other, 'CLUSTER', 'GETKEYSINSLOT', slot, '1')).toEqual(['b']);
+    await succeed('remove-backup', name);
+    await act('backUp', name);
+    for (const one of [owner, other]) await fixture.run(one, 'FLUSHALL');
+    await fixture.run(other, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
+    await succeed('restore', name, name, '--yes');
+    expect(await fixture.run(owner, 'GET', 'b')).toBe('value of b');
+  });
 
-describeRows<[Release]>([forRelease(['1.6.0']), forRelease(['1.7.0']), ['1.8.0']])(
+  test('the empty container of an interrupted repair is reported, and the old one keeps its data', {
+    tags: ['release', 'docker'],
+  }, async () => {
+    const hand = new ByHand();
+    onTestFinished(() => hand.dispose(), 60_000);
+    const id = await hand.run('a', 'redis:8.0', 'redis-server', '--appendonly', 'yes');
+    await hand.discover();
+    await hand.cli('a', 'SET', 'b', 'kept');
+    const { name } = hand.of('a');
+    await act('dieInRecreation', id);
+    await hand.docker('start', id);
+    expect(await findingsOf(name)).toContain('set-aside');
+    await succeed('repair', name, '--yes');
+    expect(await hand.docker('ps', '-aq', '--no-trunc', '--filter', `name=${hand.prefix}`)).toBe(id);
+    expect(await hand.cli('a', 'GET', 'b')).toBe('kept');
+  });
+});
+
+describeRows<[Release]>([forRelease(['1.6.0']), forRelease(['1.7.0']), forRelease(['1.8.0']), ['2.0.0']])(
   'with the records of %s',
   (release) => {
     const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
@@ -334,64 +338,67 @@ describeRows<[Release]>([forRelease(['1.6.0']), forRelease(['1.7.0']), ['1.8.0']
   },
 );
 
-describeRows<[Release]>([forRelease(['1.7.0']), ['1.8.0']])('with the notes of %s', (release) => {
-  const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
+describeRows<[Release]>([forRelease(['1.7.0']), forRelease(['1.8.0']), ['2.0.0']])(
+  'with the notes of %s',
+  (release) => {
+    const act = (...act: NonNullable<Wanted['act']>) => makeWith(release, { specs: [], act });
 
-  const backupsOf = async (name: string): Promise<string[]> =>
-    (await listBackups(await fixture.engine())).saved
-      .filter(({ topology }) => topology.name === name)
-      .map(({ id }) => id);
+    const backupsOf = async (name: string): Promise<string[]> =>
+      (await listBackups(await fixture.engine())).saved
+        .filter(({ topology }) => topology.name === name)
+        .map(({ id }) => id);
 
-  /** Without notices in their logs, only a note tells how far the append-only file of a stopped node goes. */
-  async function quietPair(changes: Partial<Spec>) {
-    const spec = await newSpec('sentinel', {
-      replicas: 1,
-      persistence: 'aof',
-      extraConfig: ['loglevel warning'],
-      ...changes,
-    });
-    await makeWith(release, { specs: [spec] });
-    const topology = await readTopology(app, spec.name);
-    const [master, replica] = [headOf(topology), node(topology, (one) => one === replicasOf(topology)[0])];
-    await expect.poll(() => fixture.run(replica, 'GET', 'a')).toBe('value of a');
-    return { name: spec.name, master, replica };
-  }
+    /** Without notices in their logs, only a note tells how far the append-only file of a stopped node goes. */
+    async function quietPair(changes: Partial<Spec>) {
+      const spec = await newSpec('sentinel', {
+        replicas: 1,
+        persistence: 'aof',
+        extraConfig: ['loglevel warning'],
+        ...changes,
+      });
+      await makeWith(release, { specs: [spec] });
+      const topology = await readTopology(app, spec.name);
+      const [master, replica] = [headOf(topology), node(topology, (one) => one === replicasOf(topology)[0])];
+      await expect.poll(() => fixture.run(replica, 'GET', 'a')).toBe('value of a');
+      return { name: spec.name, master, replica };
+    }
 
-  testRows<['stop' | 'kill']>([['kill'], forRelease(['stop'])])(
-    'a master that was replaced after a %s starts without a backup, and its note goes with the topology',
-    async (how) => {
-      const { name, master, replica } = await quietPair(quickFailover(2000));
-      const backups = await backupsOf(name);
-      await act(how, name, master.id);
-      expect(volumesOf(name)).toContain('redis-topology-lab-position-');
-      await expect
-        .poll(async () => sentinelsMaster(await readTopology(app, name))?.id, { timeout: 60_000 })
-        .toBe(replica.id);
-      // Their keys no longer show that the new master has all writes of the old one.
+    testRows<['stop' | 'kill']>([['kill'], forRelease(['stop'])])(
+      'a master that was replaced after a %s starts without a backup, and its note goes with the topology',
+      async (how) => {
+        const { name, master, replica } = await quietPair(quickFailover(2000));
+        const backups = await backupsOf(name);
+        await act(how, name, master.id);
+        expect(volumesOf(name)).toContain('redis-topology-lab-position-');
+        await expect
+          .poll(async () => sentinelsMaster(await readTopology(app, name))?.id, { timeout: 60_000 })
+          .toBe(replica.id);
+        // Their keys no longer show that the new master has all writes of the old one.
+        await fixture.run(replica, 'SET', 'b', 'newer');
+
+        await succeed('start', name, '--wait');
+        expect(await backupsOf(name)).toEqual(backups);
+        expect(await succeed('cli', name, '--node', master.name, 'GET', 'b')).toBe('newer\n');
+        await succeed('down', name);
+        expect(partsOf(name)).toEqual([]);
+      },
+    );
+
+    test('sentinels that an interrupted start has left paused are reported, and go on with the new master', {
+      tags: ['release'],
+    }, async () => {
+      const { name, master, replica } = await quietPair({ downAfterMs: 600_000 });
+      await act('kill', name, master.id);
+      await fixture.run(replica, 'REPLICAOF', 'NO', 'ONE');
       await fixture.run(replica, 'SET', 'b', 'newer');
+      await act('dieInPause', name, replica.id);
+      execFileSync('docker', ['start', containerOf(master).id]);
+      expect((await cli('status', name)).stdout).toContain('Topology Lab has paused');
 
       await succeed('start', name, '--wait');
-      expect(await backupsOf(name)).toEqual(backups);
+      expect(sentinelsMaster(await readTopology(app, name))?.id).toBe(replica.id);
       expect(await succeed('cli', name, '--node', master.name, 'GET', 'b')).toBe('newer\n');
-      await succeed('down', name);
-      expect(partsOf(name)).toEqual([]);
-    },
-  );
-
-  test('sentinels that an interrupted start has left paused are reported, and go on with the new master', {
-    tags: ['release'],
-  }, async () => {
-    const { name, master, replica } = await quietPair({ downAfterMs: 600_000 });
-    await act('kill', name, master.id);
-    await fixture.run(replica, 'REPLICAOF', 'NO', 'ONE');
-    await fixture.run(replica, 'SET', 'b', 'newer');
-    await act('dieInPause', name, replica.id);
-    execFileSync('docker', ['start', containerOf(master).id]);
-    expect((await cli('status', name)).stdout).toContain('Topology Lab has paused');
-
-    await succeed('start', name, '--wait');
-    expect(sentinelsMaster(await readTopology(app, name))?.id).toBe(replica.id);
-    expect(await succeed('cli', name, '--node', master.name, 'GET', 'b')).toBe('newer\n');
-    expect(volumesOf(name)).not.toContain('redis-topology-lab-pause-');
-  });
-});
+      expect(volumesOf(name)).not.toContain('redis-topology-lab-pause-');
+    });
+  },
+);

@@ -2,10 +2,16 @@
 const { writeSync } = require('node:fs');
 const { homedir } = require('node:os');
 const { resolve } = require('node:path');
+const { setTimeout: sleep } = require('node:timers/promises');
 
-/** Where the release has the modules that earlier ones had elsewhere. */
+/** Where the release has the modules that earlier ones had elsewhere, and what it calls their functions. */
 let moved = {};
-const load = (path) => require(resolve('src', moved[path] ?? path));
+let renamed = {};
+function load(path) {
+  const exported = require(resolve('src', moved[path] ?? path));
+  const aliases = Object.entries(renamed[path] ?? {}).map(([old, name]) => [old, exported[name]]);
+  return { ...exported, ...Object.fromEntries(aliases) };
+}
 const operation = { signal: new AbortController().signal, step() {} };
 
 const RELEASES = {
@@ -109,10 +115,10 @@ const RELEASES = {
   '1.4.0': () => RELEASES['1.3.0'](),
   '1.5.0'() {
     moved = {
-      ...moved,
       'app/backup': 'app/backup/backup',
       'app/create': 'app/create/create',
       'app/exercise': 'app/exercise/exercise',
+      ...moved,
     };
     const app = RELEASES['1.4.0']();
     const { startNodes, stopNodes, restartNodes } = load('operations/lifecycle');
@@ -161,14 +167,14 @@ const RELEASES = {
   },
   '1.6.0'() {
     moved = {
-      ...moved,
       'docker/replace-container': 'docker/containers/replace-container',
       'docker/volumes': 'docker/volumes/volumes',
+      ...moved,
     };
     return RELEASES['1.5.0']();
   },
   '1.7.0'() {
-    moved = { ...moved, 'operations/lifecycle': 'operations/lifecycle/lifecycle' };
+    moved = { 'operations/lifecycle': 'operations/lifecycle/lifecycle', ...moved };
     const app = RELEASES['1.6.0']();
     const read = (name) => load('app/topologies').readTopology(app, name);
     const acts = {
@@ -192,11 +198,76 @@ const RELEASES = {
     moved = { 'domain/log': 'domain/model/log', 'cli/library': 'cli/library/start-topology' };
     return RELEASES['1.7.0']();
   },
+  '2.0.0'() {
+    moved = {
+      'app/backup': 'topologies/backup/backup',
+      'app/create': 'topologies/create/create',
+      'app/proposals/apply': 'topologies/apply/apply',
+      'app/proposals/drill': 'drills/drill/drill',
+      'app/topologies': 'topologies/find-topologies',
+      'cli/application': 'cli/core/application',
+      'cli/library': 'cli/library/start-topology',
+      'docker/replace-container': 'core/docker/containers/replace-container',
+      'docker/volumes': 'core/docker/volumes/volumes',
+      'domain/log': 'core/model/log',
+      'monitor/transcript': 'learn/exercises/transcript',
+      'operations/lifecycle': 'topologies/start-stop/lifecycle',
+      'operations/take-down/misled-sentinels': 'topologies/start-stop/misled-sentinels',
+    };
+    renamed = {
+      'app/backup': { createBackup: 'backUpTopology', restoreBackup: 'restoreTopology' },
+      'app/create': { createTopology: 'setUpTopology' },
+    };
+    const app = RELEASES['1.7.0']();
+    const read = (name) => load('app/topologies').readTopology(app, name);
+    const { proposeHeal, proposePartition } = load('topologies/partition/partition');
+    const { answerQuestion, askForHelp, doExerciseStep } = load('learn/exercises/runner/runner');
+    const acts = {
+      ...app.acts,
+      /** Cuts a master off, has it accept three writes, and waits until the other side has replaced it. */
+      async partition(name, nodeId) {
+        await proposePartition(app, await read(name), [nodeId]).run(operation);
+        const { id } = await read(name);
+        const master = await app.monitor.connectionTo(nodeId);
+        for (const n of [1, 2, 3]) await master.run(['SET', `{b}lost:${n}`, 'write']);
+        const isReplaced = ({ nodes }) => nodes.find((node) => node.id === nodeId).soleWrites;
+        while (!isReplaced(await app.monitor.query(id))) await sleep(200);
+      },
+      /** @returns the activity, once it tells of the loss */
+      async splitBrain(name, nodeId) {
+        await acts.partition(name, nodeId);
+        const topology = await read(name);
+        await proposeHeal(app, topology).run(operation);
+        const activity = () => app.timeline.latest(topology.id, 100);
+        for (; !activity().some(({ loss }) => loss); await sleep(200)) await app.monitor.query(topology.id);
+        return activity();
+      },
+    };
+    return {
+      ...app,
+      acts,
+      /** Does the first step. In an exercise with questions, it also answers the second, and asks for a hint. */
+      async exercise({ name, image, firstPort }, key = 'replication') {
+        const { exerciseSpec, startExercise } = load('learn/exercises/exercise');
+        const plan = load('learn/exercises/course').COURSE[key];
+        const spec = { ...exerciseSpec(plan, name, image), firstPort };
+        const id = await startExercise(app, spec, operation, plan);
+        const hasQuestions = Boolean(plan.steps[0].question);
+        if (hasQuestions) await answerQuestion(app, id, 0, 1);
+        await doExerciseStep(app, await app.monitor.askAll(id), operation);
+        if (hasQuestions) {
+          await answerQuestion(app, id, 1, 3);
+          await askForHelp(app, id, 1, 'hint');
+        }
+        return app.monitor.store.get(id).exercise;
+      },
+    };
+  },
 };
 
 async function main(
   version,
-  { specs, changes, exerciseSpec, offers = [], abandons, drills, interruptsRestore, act },
+  { specs, changes, exerciseSpec, course, offers = [], abandons, drills, interruptsRestore, act },
 ) {
   const release = RELEASES[version]();
   const { monitor, timeline, stored, create, change, exercise, backUp, close } = release;
@@ -216,20 +287,21 @@ async function main(
     made.push({ id, name: spec.name, nodes: topology.nodes.map((node) => node.id) });
   }
   const topologies = made.map((one) => ({ ...one, activity: timeline.latest(one.id, 100) }));
-  const progress = exerciseSpec && (await exercise(exerciseSpec));
+  const progress = exerciseSpec && (await exercise(exerciseSpec, course));
   const transcript = exerciseSpec && (await release.transcript?.(exerciseSpec.name));
   const offered = [];
   for (const offer of offers) offered.push(await release.offer(offer));
   const abandoned = abandons && (await load('cli/library').startTopology(abandons)).name;
-  const result = () => JSON.stringify({ topologies, stored, progress, transcript, offered, abandoned });
+  const result = (activity) =>
+    JSON.stringify({ topologies, stored, progress, transcript, offered, abandoned, activity });
   const exit = () => {
     writeSync(process.stdout.fd, result());
     process.exit();
   };
   if (interruptsRestore) await release.beginRestore(specs[0].name, exit);
-  if (act) await release.acts[act[0]](...act.slice(1), exit);
+  const activity = act && (await release.acts[act[0]](...act.slice(1), exit));
   await close();
-  process.stdout.write(result(), () => process.exit());
+  process.stdout.write(result(activity), () => process.exit());
 }
 
 void main(process.argv[2], JSON.parse(process.argv[3]));

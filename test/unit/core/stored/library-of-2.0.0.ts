@@ -88,10 +88,12 @@ export interface TestTopology {
   failover(node?: string, options?: ChangeOptions): Promise<{ readonly from: string; readonly to: string }>;
   kill(node: string): Promise<void>;
   pause(node: string): Promise<void>;
-  unpause(node: string): Promise<void>;
-  start(node: string): Promise<void>;
-  stop(node: string): Promise<void>;
-  restart(node: string): Promise<void>;
+  unpause(node: string, options?: ChangeOptions): Promise<void>;
+  start(node: string, options?: ChangeOptions): Promise<void>;
+  stop(node: string, options?: ChangeOptions): Promise<void>;
+  restart(node: string, options?: ChangeOptions): Promise<void>;
+  partition(...nodes: readonly string[]): Promise<void>;
+  heal(options?: ChangeOptions): Promise<void>;
   reshard(request: ReshardRequest, options?: ChangeOptions): Promise<ReshardResult>;
   apply<N = never, P = never, R = never>(
     changes: TopologyChanges & FurtherFields<N, P, R>,
@@ -157,6 +159,7 @@ export interface DrillRequest {
     | 'kill'
     | 'freeze'
     | 'disconnect'
+    | 'partition'
     | 'restart'
     | 'maxmemory'
     | 'busy'

@@ -13,6 +13,7 @@ import { Discovery } from './diagnosis/discovery/discovery';
 import { Diagnostics } from './diagnosis/evidence/diagnostics';
 import { ExerciseVolumes, listExercises } from './learn/exercises/exercise-volumes';
 import { advance } from './learn/exercises/goals/progress';
+import { keepCounting } from './topologies/lost-writes/keep-counting';
 
 const onDemand = (): Promise<typeof import('./on-demand')> => import('./on-demand');
 
@@ -22,6 +23,8 @@ export const FEATURES: MonitorFeatures & SessionFeatures & Features = {
   advanceExercise: advance,
   keepExercises: (monitor, diagnostics) =>
     new ExerciseVolumes(monitor, diagnostics, async (id) => (await onDemand()).collectEvidence(monitor, id)),
+  keepCounting: (monitor) =>
+    keepCounting(monitor, async (...args) => (await onDemand()).countFromBacklog(...args)),
   // Every command looks for interrupted drills, and hardly any finds one.
   undoInterruptedDrills: async (app, ...rest) =>
     app.monitor.store.interruptedDrills.length > 0

@@ -5,4 +5,5 @@ export { undoInterruptedDrills } from './drills/drill/undo-interrupted-drill';
 export { observingPrograms, programNames } from './drills/programs/programs';
 export { collectEvidence, recordingAction } from './learn/exercises/exercise-evidence';
 export { keepResult } from './learn/exercises/results';
+export { countFromBacklog } from './topologies/lost-writes/live-count';
 export * from './topologies/on-demand';

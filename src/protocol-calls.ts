@@ -41,6 +41,8 @@ const TOPOLOGY_ACTIONS = [
   'startAll',
   'stopAll',
   'heal',
+  'showLostWrites',
+  'compareBackup',
   'finishTopology',
   'finishAddition',
   'removeTopology',
@@ -94,6 +96,8 @@ const commandCall = z.discriminatedUnion('name', [
     /** The line of a Compose project to show, instead of its patch. */
     place: z.optional(z.object({ file: z.string(), line: z.number() })),
     setting: z.optional(z.enum(SETTINGS)),
+    /** Id of the activity's entry about a loss, whose writes to show or whose backup to compare. */
+    loss: z.optional(z.string()),
     drill: z.optional(drill),
   }),
   z.object({ name: z.literal('report'), action: z.enum(REPORT_ACTIONS), drill }),

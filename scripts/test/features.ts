@@ -68,6 +68,7 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
     'topologies/slots/ topologies/data-safety/move-slots topologies/data-safety/late-gossip topologies/data-safety/standing-still',
     'reshard unfinished interrupted-move',
   ],
+  ['lost-writes|losses|replication-stream', 'topologies/lost-writes/ core/activity/losses', 'partition'],
   ['partition|network-faults', 'topologies/partition/ cli/states/partitioned'],
   ['programs|forwarder|command-feed', 'drills/programs/', 'endpoint'],
   ['pull-image|registry-prefix', 'topologies/create/registry-prefix topologies/create/bad-days', 'mirror'],

@@ -17,6 +17,7 @@ export * as exportCommands from './topologies/export';
 export * as failoverCommands from './topologies/failover';
 export * as lifecycleCommands from './topologies/lifecycle';
 export * as logsCommands from './topologies/logs';
+export * as lostWritesCommands from './topologies/lost-writes';
 export * as migrationCommands from './topologies/migration';
 export * as nodesCommands from './topologies/nodes';
 export * as partitionCommands from './topologies/partition';

@@ -26,6 +26,7 @@ const FEATURES: readonly Feature[] = [
   ['logs', other('logsCommands')],
   ['start stop restart kill pause unpause', other('nodesCommands')],
   ['partition heal', other('partitionCommands')],
+  ['lost-writes', other('lostWritesCommands')],
   ['failover', other('failoverCommands')],
   ['reshard rebalance', other('migrationCommands')],
   ['add remove-node', other('scalingCommands')],

@@ -27,6 +27,7 @@ import { changeSettings, changeVersion } from './topologies/apply';
 import * as backup from './topologies/backup';
 import { exportTopology, saveOrExport } from './topologies/export';
 import { failoverCommand } from './topologies/failover';
+import { showLostWritesCommand } from './topologies/lost-writes';
 import * as migration from './topologies/migration';
 import * as nodes from './topologies/nodes';
 import { healCommand, partitionCommand } from './topologies/partition';
@@ -110,6 +111,7 @@ export const COMMANDS: Readonly<Record<CommandId, Command>> = {
   'redisTopologyLab.removeBuiltInEngine': removeBuiltIn,
   'redisTopologyLab.exportCa': access.exportCa,
   'redisTopologyLab.saveData': backup.saveDataCommand,
+  'redisTopologyLab.showLostWrites': showLostWritesCommand,
   'redisTopologyLab.compareBackup': backup.compareBackupCommand,
   'redisTopologyLab.restoreData': backup.restoreDataCommand,
   'redisTopologyLab.importData': backup.importDataCommand,

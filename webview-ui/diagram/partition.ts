@@ -14,6 +14,7 @@ import { type Child, el, type VNode } from '../rendering/elements';
 import { shardTints, tintClass } from '../slots/tints';
 import type { Scene } from '../state/scene';
 import { actionLabel } from '../widgets/action-labels';
+import { textButton } from '../widgets/controls';
 import { withWholeNames } from '../widgets/whole-names';
 import { nodeCard } from './node-card';
 import { shardRows } from './shard';
@@ -112,7 +113,7 @@ function beliefs(of: Side, { rivals }: Split, { snapshot }: Scene): VNode {
 }
 
 /** The count changes every second, so it is no live region. */
-function soleWrites(node: NodeSnapshot, split: Split, { snapshot, runningDrill }: Scene): Child {
+function soleWrites(node: NodeSnapshot, split: Split, { snapshot, runningDrill, act }: Scene): Child {
   const successor = successorOf(node, split);
   if (!node.soleWrites || !successor) return undefined;
   const isLeftToRedis = Boolean(snapshot.exercise ?? runningDrill);
@@ -125,5 +126,16 @@ function soleWrites(node: NodeSnapshot, split: Split, { snapshot, runningDrill }
     ),
     !isLeftToRedis &&
       el('span', { class: 'way-back' }, t('{0} keeps them in a backup.', actionLabel('heal'))),
+    // Reading them holds up clients for a moment, which a drill would measure.
+    !runningDrill &&
+      el(
+        'span',
+        { class: 'way-back' },
+        textButton(
+          actionLabel('showLostWrites'),
+          () => act.call({ name: 'topology', action: 'showLostWrites' }),
+          { kind: 'second' },
+        ),
+      ),
   );
 }

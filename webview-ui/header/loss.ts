@@ -2,6 +2,7 @@ import { clock, localize, localizeAll, t } from '../l10n';
 import { el, type VNode } from '../rendering/elements';
 import type { Scene } from '../state/scene';
 import { textButton } from '../widgets/controls';
+import { lossActions } from '../widgets/loss-actions';
 import { withWholeNames } from '../widgets/whole-names';
 
 /** The losses of data that the user has not dismissed. A certain one comes before later ones that are in doubt. */
@@ -20,8 +21,13 @@ export function lossLine({ events, act }: Scene): VNode | undefined {
       el('p', {}, el('strong', {}, ...withWholeNames(localize(what))), ` · ${clock(at)}`),
       el('p', {}, ...withWholeNames(localizeAll(details, ' '))),
     ),
-    textButton(unseen.length > 1 ? t('Dismiss (1 of {0})', unseen.length) : t('Dismiss'), dismiss, {
-      kind: 'second',
-    }),
+    el(
+      'div',
+      { class: 'loss-actions' },
+      ...lossActions(shown, act).map(({ label, run }) => textButton(label, run, { kind: 'second' })),
+      textButton(unseen.length > 1 ? t('Dismiss (1 of {0})', unseen.length) : t('Dismiss'), dismiss, {
+        kind: 'second',
+      }),
+    ),
   );
 }

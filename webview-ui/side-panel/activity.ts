@@ -19,6 +19,7 @@ import { heading, iconButton } from '../widgets/controls';
 import { copyButton, copyState } from '../widgets/copy';
 import { entryIcon } from '../widgets/entry-icon';
 import { icon } from '../widgets/icons';
+import { lossActions } from '../widgets/loss-actions';
 import { withWholeNames } from '../widgets/whole-names';
 import { below, hasRoomBelow } from './below';
 
@@ -337,8 +338,9 @@ function entryItem(
   isSpread: boolean,
   canMoveBack: boolean,
   toggle: () => void,
-  { showDrill, ask }: PageActions,
+  act: PageActions,
 ): VNode {
+  const { showDrill, ask } = act;
   const { id, severity, what, details, drill, programs, moves } = entry;
   const at = filedAt(entry);
   const steps = mainSteps(entry);
@@ -378,6 +380,9 @@ function entryItem(
         },
         t('Open Report'),
       ),
+    ...lossActions(entry, act).map(({ label, run }) =>
+      el('button', { key: label, class: 'link', type: 'button', on: { click: run } }, label),
+    ),
     moves &&
       canMoveBack &&
       el(

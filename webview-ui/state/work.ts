@@ -20,6 +20,7 @@ const UNLOCKED: ReadonlySet<CommandCall['action']> = new Set([
   'copyPassword',
   'openCli',
   'showLogs',
+  'showLostWrites',
   'startTraffic',
   'chooseTraffic',
   'removeTraffic',

@@ -55,6 +55,10 @@ export function actionLabel(action: CommandCall['action']): string {
       return t('Stop Topology');
     case 'heal':
       return t('Heal Partition');
+    case 'showLostWrites':
+      return t('Show Lost Writes');
+    case 'compareBackup':
+      return t('Compare with Backup…');
     case 'finishTopology':
       return t('Finish Creating');
     case 'finishAddition':

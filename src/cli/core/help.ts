@@ -29,6 +29,7 @@ const TASKS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     unpause: 'let paused nodes continue',
     partition: 'cut nodes off from the others, but not from clients',
     heal: 'end a partition',
+    'lost-writes': 'list the writes that a replaced master has discarded',
   },
   'Test your programs:': {
     run: 'run a program with a topology of its own',

@@ -1,4 +1,6 @@
 import { startCaveat } from '../../compose/describe-start';
+import type { TimelineEntry } from '../../core/activity/entry';
+import { stamp } from '../../core/document';
 import { discoveredCapabilities } from '../../core/model/capabilities';
 import { hidesFindings } from '../../core/model/exercise-steps';
 import { describeInRow, describeNode } from '../../core/model/health/describe';
@@ -24,7 +26,7 @@ import {
 import type { Diagnosis } from '../../diagnosis/findings/diagnose';
 import { findingsToRepair } from '../../diagnosis/repair/plans/rounds';
 import { nextStartLines, startWarningLines } from '../compose/next-start-lines';
-import { nextCommand } from '../core/advice';
+import { nextCommand, topologyWords } from '../core/advice';
 import { commandWords } from '../core/arguments/usage-error';
 import { forExample } from '../core/options';
 import { SIGNS, say, table } from '../core/output';
@@ -37,6 +39,8 @@ export interface Status extends Pick<Diagnosis, 'topology' | 'health' | 'finding
   /** What the next command has to call it. */
   readonly name: string;
   readonly conditions: readonly FailoverCondition[];
+  /** The losses that have not been dismissed, oldest first. */
+  readonly losses?: readonly TimelineEntry[];
   /** Where the user's client is, if they have said so. */
   readonly client?: ClientPlace | undefined;
   readonly notChecked?: Text | undefined;
@@ -48,7 +52,18 @@ export interface Status extends Pick<Diagnosis, 'topology' | 'health' | 'finding
 
 /** The outcome with its cause, the nodes, whatever else is wrong, and the next command. */
 export function statusLines(status: Status, isBrief: boolean): string[] {
-  const { topology, name, health, findings, conditions, access, client, notChecked, next } = status;
+  const {
+    topology,
+    name,
+    health,
+    findings,
+    conditions,
+    access,
+    client,
+    notChecked,
+    next,
+    losses = [],
+  } = status;
   const failing = failingPlace(access, client);
   const shutOut = failing && SHUT_OUT[failing];
   const caveats = health.level === 'ok' ? [shutOut, startCaveat(next)] : [client && shutOut];
@@ -56,8 +71,8 @@ export function statusLines(status: Status, isBrief: boolean): string[] {
   const line =
     headline(health, conditions, sourceCan(topology, 'members') ? `${topology.name}: ` : '') +
     caveats.map((caveat) => (caveat ? `; ${say(caveat)}` : '')).join('');
-  // A check mark would promise that the user's program works.
-  const outcome = isShutOut ? line.replace(SIGNS.ok, SIGNS.warning) : line;
+  // A check mark would promise that the user's program works, and has its data.
+  const outcome = isShutOut || losses.length > 0 ? line.replace(SIGNS.ok, SIGNS.warning) : line;
   const paragraphs = findingParagraphs(
     findings,
     { ...topology, name },
@@ -77,10 +92,29 @@ export function statusLines(status: Status, isBrief: boolean): string[] {
     '',
     // In a terminal, each footnote takes several lines to repeat what a finding says.
     ...nodeLines(topology, (node) => isBrief && process.stdout.isTTY && isToldIn(findings, node)),
+    ...withGap(lossLines(losses, name, isBrief)),
     ...withGap(paragraphs.flat()),
     ...withGap(access ? cureLines(access, client, isBrief) : []),
     ...withGap(ending),
     ...nextStep(status),
+  ];
+}
+
+const BRIEF_LOSSES = 3;
+
+function lossLines(losses: readonly TimelineEntry[], name: string, isBrief: boolean): string[] {
+  if (losses.length === 0) return [];
+  const shown = isBrief ? losses.slice(-BRIEF_LOSSES) : losses;
+  const earlier = losses.length - shown.length;
+  const command = `redis-topology-lab lost-writes ${topologyWords(name)}`;
+  return [
+    ...shown.flatMap(({ what, at, details = [] }) => [
+      ...sentenceLines(`${say(what)} (${stamp(at)})`, `${SIGNS.warning} `),
+      ...(isBrief ? [] : details.flatMap((detail) => sentenceLines(say(detail), '  '))),
+    ]),
+    ...(earlier > 0 ? [`  Earlier losses: ${earlier}`] : []),
+    `  To see what was lost: ${command}`,
+    `  To dismiss: ${command} --dismiss`,
   ];
 }
 

@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { plainLoss } from '../../api/core/plain-loss';
 import {
   plainAccess,
   plainConditions,
@@ -49,7 +50,11 @@ async function status(
   { id }: TopologySnapshot,
   wanted: string | undefined,
 ): Promise<boolean> {
-  const diagnosis = await diagnoseForClients(app, id, operation.signal);
+  const [diagnosis, allLosses] = await Promise.all([
+    diagnoseForClients(app, id, operation.signal),
+    app.timeline.findLosses(id),
+  ]);
+  const losses = allLosses.filter(({ loss }) => loss === 'new');
   const { topology, findings, health, gaps = [], conditions = [], access } = diagnosis;
   const notChecked = describeGaps(gaps);
   const next = await nextStartOf(app, { topology, findings });
@@ -62,13 +67,14 @@ async function status(
     {
       ...plainTopology(topology, topology.engine, health, inCommands),
       findings: findings.map((finding) => plainFinding(finding, topology.nodes, inCommands)),
+      losses: losses.map((entry) => plainLoss(entry, inCommands)),
       notChecked: plainGaps(gaps, inCommands),
       failoverConditions: plainConditions(conditions, inCommands),
       clientAccess: access && plainAccess(access, inCommands),
       nextStart: next && plainNextStart(next, inCommands),
     },
     statusLines(
-      { ...diagnosis, name, conditions, client, notChecked, next, hasLogin, typed },
+      { ...diagnosis, name, losses, conditions, client, notChecked, next, hasLogin, typed },
       !options.verbose,
     ),
   );

@@ -5,7 +5,7 @@ import { hasRunNoWrite } from '../model/copies/running-copy';
 import { debugOf } from '../model/failure';
 import { writesInRange } from '../model/losses/background-traffic';
 import type { DataLoss } from '../model/losses/data-loss';
-import { type DiscardedRange, findDiscardedRanges } from '../model/losses/discarded-ranges';
+import { type DiscardedRange, findDiscardedRanges, wasLinkAlive } from '../model/losses/discarded-ranges';
 import { type Info, parseInfo } from '../model/parse/info';
 import { fieldsOf } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
@@ -38,12 +38,14 @@ export async function findLosses(
   topology: TopologySnapshot,
   backups: readonly Backup[],
 ): Promise<FoundLosses> {
-  const ranges = findDiscardedRanges(topology, await readReplicationLogs(source, topology), backups);
+  const logs = await readReplicationLogs(source, topology);
+  const ranges = findDiscardedRanges(topology, logs, backups);
   const requests = ranges.length > 0 ? await requestedFailovers(source, topology) : [];
   const losses: DataLoss[] = [];
   const harmlessStreams = new Set<string>();
   for (const range of ranges) {
-    const amount = countInBackup(range) ?? (await judgeBySize(source, topology, range));
+    const amount =
+      countInBackup(range) ?? (await judgeBySize(source, topology, range, wasLinkAlive(range, logs)));
     const stream = range.end.replicationId;
     if (!amount || amount.writes.most === 0) {
       harmlessStreams.add(stream);
@@ -79,6 +81,7 @@ async function judgeBySize(
   source: LossSource,
   topology: TopologySnapshot,
   range: DiscardedRange,
+  wasLinkAlive: boolean,
 ): Promise<Amount | undefined> {
   const { after, end, promotion } = range;
   const master = topology.nodes.find(({ id }) => id === range.node);
@@ -92,7 +95,7 @@ async function judgeBySize(
   if (sameRunInfo && hasRunNoWrite(sameRunInfo)) return undefined;
   const bytes = end.offset - after;
   const seconds = Math.max(0, endedAt - beganAt) / 1000;
-  const verdict = writesInRange(topology, { bytes, seconds, pingSeconds, info: sameRunInfo });
+  const verdict = writesInRange(topology, { bytes, seconds, wasLinkAlive, pingSeconds, info: sameRunInfo });
   return verdict === 'none' ? undefined : { writes: { least: verdict === 'certain' ? 1 : 0 }, bytes };
 }
 

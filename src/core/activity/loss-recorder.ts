@@ -6,9 +6,9 @@ import type { Store } from '../monitor/store';
 import { entryAlone } from '../stored/activity';
 import type { TimelineEntry } from './entry';
 import { findLosses, type LossSource } from './find-losses';
+import type { KeptEntry } from './kept-entry';
 import { lossEntry, lossEntryId } from './loss-entry';
 import { MAX_ENTRIES, MAX_LOSSES } from './timeline';
-import type { Timelines } from './timelines';
 
 /** Another process stores the report of its drill within this time, unless it was canceled or has died. */
 const DRILL_REPORT_MS = 20_000;
@@ -18,6 +18,13 @@ const CLOCK_ERROR_MS = 2000;
 
 /** Release 2.0 gave each loss a random id, and the time at which it was noticed. */
 const SAME_LOSS_MS = 60_000;
+
+/** What a recorder needs of the timelines. */
+interface Entries {
+  latest(topologyId: string, most: number): readonly TimelineEntry[];
+  join(topologyId: string, entries: readonly KeptEntry[]): void;
+  readStored(): Promise<void>;
+}
 
 /** Changes whenever a node may have discarded something. */
 const streamsOf = ({ nodes }: TopologySnapshot): string =>
@@ -38,7 +45,7 @@ export class LossRecorder {
   constructor(
     private readonly topologyId: string,
     private readonly source: LossSource & { readonly store: Store },
-    private readonly timelines: Pick<Timelines, 'latest' | 'join' | 'readStored'>,
+    private readonly timelines: Entries,
   ) {}
 
   /** Resolves when all that has been found is entered, or waits for a drill. */

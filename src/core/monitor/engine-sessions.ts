@@ -11,6 +11,8 @@ export interface SessionFeatures {
   createDiagnoser(source: TopologySource, isMoving?: (topologyId: string) => boolean): Diagnoser;
   /** Ticks the last step of each exercise, and writes the progress to the engine. */
   keepExercises(monitor: EngineMonitor, diagnostics: Diagnoser): Ending & { flush(): Promise<void> };
+  /** Gives the live count of a replaced master's writes what happened before polling began. @returns what ends that */
+  keepCounting(monitor: EngineMonitor): () => void;
 }
 
 interface SessionOptions<Source> {
@@ -58,6 +60,7 @@ export class EngineSession extends Session<EngineMonitor> {
   readonly asked: string | undefined;
   readonly #timelineVolumes: TimelineVolumes;
   readonly #exercises: ReturnType<SessionFeatures['keepExercises']>;
+  readonly #stopCounting: () => void;
 
   constructor(options: EngineSessionOptions, features: SessionFeatures) {
     super(options, features);
@@ -65,6 +68,7 @@ export class EngineSession extends Session<EngineMonitor> {
     this.asked = options.asked;
     this.#timelineVolumes = new TimelineVolumes(this.monitor, this.timeline);
     this.#exercises = features.keepExercises(this.monitor, this.diagnostics);
+    this.#stopCounting = features.keepCounting(this.monitor);
   }
 
   /** The engine's display name, or the requested context or address until it is known. */
@@ -82,6 +86,7 @@ export class EngineSession extends Session<EngineMonitor> {
   override dispose(): void {
     this.#timelineVolumes.dispose();
     this.#exercises.dispose();
+    this.#stopCounting();
     super.dispose();
   }
 }

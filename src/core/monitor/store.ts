@@ -2,7 +2,7 @@ import type { Backup } from '../model/backup';
 import { type ExerciseProgress, uniteProgress } from '../model/exercise-progress';
 import type { Failure } from '../model/failure';
 import type { DataLoss } from '../model/losses/data-loss';
-import { LossWatch } from '../model/losses/loss-watch';
+import { type CountedWrites, LossWatch } from '../model/losses/loss-watch';
 import type { InterruptedDrill } from '../model/observed/interrupted-drill';
 import type { JoiningNode, NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import type { Text } from '../model/text';
@@ -197,6 +197,11 @@ export class Store {
       this.#withExercise({ ...before, revision: before.revision + 1 }),
     );
     this.#changes.emit({ kind: 'list' });
+  }
+
+  /** Tells the live count what a master wrote before it was polled. The next poll shows it. */
+  countWrites(id: string, counted: CountedWrites): void {
+    this.#lossWatches.get(id)?.count(counted);
   }
 
   /** What has been written so far is not to count in any loss. */

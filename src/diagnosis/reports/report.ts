@@ -43,8 +43,9 @@ export async function reportTopology(
 ): Promise<{ readonly document: Document; readonly passed: boolean }> {
   const { checks, conditions } = await verifyAndDiagnose(app, topology, writes, operation);
   const setup = await readSetup(app, topology.id, operation);
-  // Storing the verification's entry also fetches what other windows and commands have recorded.
-  await app.sessions.of(topology.id)?.flush();
+  // This also fetches what other windows and commands have recorded.
+  await app.timeline.findLosses(topology.id);
+  await app.timeline.dated();
   const activity = app.timeline.latest(topology.id, MAX_ENTRIES);
   const sentinels = setup.topology.nodes.filter((node) => node.intended === 'sentinel' && hasContainer(node));
   const sentinelLogs = await Promise.all(sentinels.map((node) => readEvents(app, node, operation.signal)));

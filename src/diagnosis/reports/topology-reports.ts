@@ -67,13 +67,15 @@ export function reportDocument(
   { checks, conditions, writes, activity, sentinelLogs }: Observations,
 ): Document {
   const { heading, lead, sections } = setupDocument(setup);
+  const losses = activity.filter(({ loss }) => loss === 'new');
   return {
     heading,
-    lead: [...lead, ...checksVerdict(checks, writes)],
+    lead: [...lead, ...checksVerdict(checks, writes), ...losses.map(({ what }) => text('{0}.', what))],
     sections: [
       ...sections,
       { title: text('Verification'), parts: checks.flatMap(checkParts) },
       ...conditionSections(conditions),
+      ...(losses.length > 0 ? [{ title: text('Lost writes'), parts: losses.flatMap(lossParts) }] : []),
       failoverSection(activity),
       ...(sentinelLogs.length > 0
         ? [{ title: text('Latest events in the sentinels’ logs'), parts: sentinelLogs.flatMap(logParts) }]
@@ -136,6 +138,12 @@ const checkParts = (check: Check): SectionPart[] => [
   { kind: 'heading', title: checkTitle(check) },
   evidenceOf(check),
   ...quotedReplies(check),
+];
+
+const lossParts = ({ at, what, details = [] }: TimelineEntry): SectionPart[] => [
+  { kind: 'heading', title: text('{0}', stamp(at)) },
+  note(text('{0}.', what)),
+  ...details.map(note),
 ];
 
 function failoverSection(activity: readonly TimelineEntry[]): Section {

@@ -69,6 +69,7 @@ export const GROUPS = {
   },
   dataCommands: {
     saveData: 'verifiable',
+    showLostWrites: 'verifiable',
     compareBackup: 'saved',
     restoreData: 'saved',
     importData: 'verifiable',

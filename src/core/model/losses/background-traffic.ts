@@ -14,6 +14,8 @@ export interface RangeFacts {
   readonly bytes: number;
   /** From when the heir noticed that its link was gone until the range ended. */
   readonly seconds: number;
+  /** Whether that link had worked until then. */
+  readonly wasLinkAlive: boolean;
   /** `repl-ping-replica-period` */
   readonly pingSeconds: number;
   /** The reply of the master that wrote the range to INFO ALL; undefined if it has restarted since, or does not respond. */
@@ -50,11 +52,9 @@ interface Background {
 export function writesInRange(topology: TopologySnapshot, facts: RangeFacts): WritesInRange {
   const { bytes, seconds, info } = facts;
   const usual = backgroundOf(topology, facts, seconds + detectionSeconds(topology));
-  const utmost = backgroundOf(
-    topology,
-    facts,
-    seconds + Math.max(REPL_TIMEOUT_SECONDS, detectionSeconds(topology)),
-  );
+  const utmost = facts.wasLinkAlive
+    ? usual
+    : backgroundOf(topology, facts, seconds + detectionSeconds(topology) + REPL_TIMEOUT_SECONDS);
   if (addsUpTo(bytes, usual, MAX_SPREAD_BYTES)) return 'none';
   if (!info || hasOtherPublishers(info, sentinelNodes(topology).length)) return 'possible';
   const deletions = ['expired_keys', 'expired_subkeys', 'evicted_keys'].map((field) =>

@@ -24,6 +24,17 @@ export interface DiscardedRange {
   readonly backup: Backup | undefined;
 }
 
+/** Both ends of a link that still works notice its end within this time. */
+const SAME_MOMENT_MS = 1000;
+
+/** Whether the heir heard from the master until their link ended. Otherwise, the range may have begun long before that. */
+export const wasLinkAlive = ({ node, promotion }: DiscardedRange, logs: ReplicationLogs): boolean =>
+  logs
+    .get(node)
+    ?.replicaLostTimes.some(
+      (at) => Math.abs(at - (promotion?.linkLostAt ?? Number.NaN)) <= SAME_MOMENT_MS,
+    ) === true;
+
 interface Parting {
   readonly heir: string;
   readonly after: number;

@@ -27,12 +27,21 @@ interface Stream {
   wrote?: readonly [after: number, before: number];
   /** For how long we have not polled the topology since the last reply, ms. */
   unwatchedMs: number;
+  /** What its backlog has told of the time before polling began. */
+  counted?: CountedWrites;
   /** The node that was last seen to continue this stream as master. */
   heir?: Heir | undefined;
   /** Set once the process is gone. With `clean`, it had waited for its replicas. */
   exit?: 'clean' | 'unknown' | undefined;
   /** Set once it has copied another master: when, which stream, and how many writes it may have run unseen before. */
   copied?: { readonly at: number; readonly id: string; readonly isFull: boolean; readonly unseen: number };
+}
+
+/** How many writes a master has run between an offset and a later position. */
+export interface CountedWrites {
+  readonly after: number;
+  readonly end: Position;
+  readonly count: number;
 }
 
 type Crash = Extract<DataLoss, { kind: 'crashed' }>;
@@ -71,8 +80,14 @@ const originOf = ({ reply }: Stream): Position | undefined => forkOf(reply.repli
 const countOf = ({ least, most }: WriteCount): WriteCount =>
   Number.isFinite(most) ? { least, most } : { least };
 
-const writesWithout = ({ stream, offset }: Heir, { history }: Stream) =>
-  history.after(offset, stream.followed);
+function writesWithout(
+  { stream, offset }: Heir,
+  { history, counted }: Stream,
+): { least: number; most: number } {
+  if (counted?.after !== offset) return history.after(offset, stream.followed);
+  const { least, most } = history.after(counted.end.offset);
+  return { least: counted.count + least, most: counted.count + most };
+}
 
 /** The name of the newest backup that was made of a node since a time. */
 const backupOfNode = (backups: readonly Backup[], node: string, since: number): string | undefined =>
@@ -149,6 +164,11 @@ export class LossWatch {
         this.#crashes.delete(crash.node);
       return backup ? [{ ...crash, backup }] : [];
     });
+  }
+
+  count(counted: CountedWrites): void {
+    for (const stream of this.#streams.values())
+      if (stream.isAuthor && stream.id === counted.end.replicationId) stream.counted = counted;
   }
 
   #follow(node: NodeSnapshot, now: number): void {

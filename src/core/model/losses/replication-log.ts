@@ -32,6 +32,8 @@ export interface ReplicationLog {
   readonly promotions: readonly Promotion[];
   readonly failedResyncs: readonly FailedResync[];
   readonly refusals: readonly Refusal[];
+  /** When it noticed that the link to a replica was gone. */
+  readonly replicaLostTimes: readonly number[];
 }
 
 /** By node id. */
@@ -45,6 +47,7 @@ const LINES = {
   connecting: /^(?:Connecting|Reconnecting) to (?:MASTER|PRIMARY) \[?([^\s\]]+)\]?:(\d+)/,
   linked: /^Successful partial resynchronization|sync: Finished with success/,
   linkLost: /^Connection with (?:master|primary) lost/,
+  replicaLost: /^Connection with replica .* lost/,
   demoted: /^Before turning into a replica/,
   requested: /^Trying a partial resynchronization \(request (\w{40}):(\d+)\)/,
   fullResync: /^Full resync from|PSYNC is not possible/,
@@ -64,6 +67,7 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
   const promotions: Promotion[] = [];
   const failedResyncs: FailedResync[] = [];
   const refusals: Refusal[] = [];
+  const replicaLostTimes: number[] = [];
   let master: Promotion['master'];
   let linkLostAt: number | undefined;
   let isElected = false;
@@ -95,13 +99,18 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
     const [host, port] = fields(LINES.connecting) ?? [];
     if (host) master = [host, Number(port)];
     if (LINES.linkLost.test(message)) linkLostAt ??= at;
+    if (LINES.replicaLost.test(message)) replicaLostTimes.push(at);
     isElected ||= LINES.elected.test(message);
     wasMaster ||= LINES.demoted.test(message);
     if (LINES.fullResync.test(message)) request = undefined;
-    if (parentId || LINES.linked.test(message) || LINES.started.test(message))
-      [linkLostAt, isElected, wasMaster, request] = [undefined, false, false, undefined];
+    if (parentId || LINES.linked.test(message) || LINES.started.test(message)) {
+      linkLostAt = undefined;
+      isElected = false;
+      wasMaster = false;
+      request = undefined;
+    }
   }
-  return { promotions, failedResyncs, refusals };
+  return { promotions, failedResyncs, refusals, replicaLostTimes };
 }
 
 /** The forks in the logs, and those in INFO of which the logs say nothing. */

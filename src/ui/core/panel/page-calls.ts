@@ -1,3 +1,4 @@
+import { MAX_ENTRIES } from '../../../core/activity/timeline';
 import { cellText, partText, type SectionPart } from '../../../core/document';
 import { Failure, onFailure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
@@ -5,6 +6,7 @@ import type { TopologySource } from '../../../core/monitor/roles';
 import { nodeDocument, readNode } from '../../../diagnosis/reports/node-report';
 import { runningDrills } from '../../../drills/drill/running-drills';
 import type { HostCall, NodeDetails } from '../../../protocol';
+import { backupOfLoss } from '../../../topologies/lost-writes/lost-writes';
 import { estimateMigration, slotHeat } from '../../../topologies/slots/estimate';
 import type { CommandId } from '../../command-ids';
 import { COMMANDS } from '../../commands';
@@ -50,13 +52,28 @@ async function answer(context: CommandContext, topologyId: string, call: HostCal
     const found = monitor.store.findNode(call.node) ?? monitor.store.findJoining(call.node);
     if (found?.topology.id !== topologyId) throw new Failure(text('This node no longer exists.'));
   }
-  const { id, args } = commandOf(call, topologyId);
+  const { id, args } =
+    call.name === 'topology' && call.action === 'compareBackup'
+      ? comparisonOf(context, topologyId, call.loss)
+      : commandOf(call, topologyId);
   const over = runCommand(context, id, args, COMMANDS[id]);
   // These take long, so they are not awaited: the notification and the page's migration view show their progress.
   if (call.name === 'migration' && (call.action === 'finish' || call.action === 'undo')) return undefined;
   const failure = await over;
   if (failure) throw new PageFailure(failure.message, failure.remedies);
   return undefined;
+}
+
+/** @throws Failure */
+function comparisonOf(
+  { monitor, timeline }: CommandContext,
+  topologyId: string,
+  entryId: string | undefined,
+): ReturnType<typeof commandOf> {
+  const entry = timeline.latest(topologyId, MAX_ENTRIES).find(({ id }) => id === entryId);
+  const backup = entry && backupOfLoss(entry, monitor.store.saved);
+  if (!backup) throw new Failure(text('This backup no longer exists.'));
+  return { id: 'redisTopologyLab.compareBackup', args: [backup.id] };
 }
 
 function commandOf(
@@ -68,7 +85,7 @@ function commandOf(
   const args =
     call.name === 'node'
       ? [call.node, call.line === undefined ? call.fault : { line: call.line }]
-      : [topologyId, call.finding ?? call.setting ?? call.drill];
+      : [topologyId, call.finding ?? call.setting ?? call.drill ?? call.loss];
   return { id: `redisTopologyLab.${call.action}`, args };
 }
 

@@ -60,6 +60,7 @@ unpause          | noop    noop    noop      noop   noop    noop  noop noop  noo
 unpause --wait   | noop    no      noop      noop   no      no    no   noop  noop   noop        no        noop       no       noop      no      no
 partition        | ok      no      no        ok     no      no    no   ok    ok     ok          no        no         warn     no        no      no
 heal             | noop    noop    noop      noop   noop    noop  noop noop  noop   noop        noop      noop       noop     noop      no      ok
+lost-writes      | ok      ok      ok        ok     ok      ok    ok   ok    ok     ok          ok        ok         ok       ok        no      ok
 failover         | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       ok        no      no
 reshard          | ok      no      ok        ok     no      no    no   ok    ok     ok          no        no         no       n/a       no      no
 rebalance        | noop    no      noop      noop   no      no    no   noop  noop   noop        noop      no         no       n/a       no      no

@@ -55,6 +55,8 @@ export const SECTIONS: readonly Section[] = [
       'redisTopologyLab.partition':
         'Cuts the selected nodes off from the others, while [clients still reach both sides](guide.md#split-the-network).',
       'redisTopologyLab.heal': 'Says what an old master will discard, and keeps that in a backup.',
+      'redisTopologyLab.showLostWrites':
+        'Lists the writes that a replaced master has discarded or will discard, by command and key.',
       'redisTopologyLab.drill': 'Runs a [drill](drills.md) with your program, or with test clients.',
       'redisTopologyLab.openEndpoint':
         'Opens [one address that follows the master](drills.md#one-address-that-follows-the-master).',

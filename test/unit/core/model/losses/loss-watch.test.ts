@@ -204,6 +204,32 @@ describe('a master that goes on beside its heir', () => {
     expect(losses.map((loss) => lossEntry(loss, 'sentinel').loss)).toEqual(['new']);
   });
 
+  test('is counted from its backlog if polling began after the promotion', () => {
+    splitBrain();
+    store.forgetWrites('t');
+    write(2, 0, old);
+    expect(soleWrites()).toEqual({ least: 0 });
+    const end = { replicationId: old.id, offset: old.offset };
+    store.countWrites('t', { after: heir.offset, end, count: 300 });
+    write(1, 20, old);
+    expect(soleWrites()).toEqual({ least: 320, most: 320 });
+  });
+
+  test('blames the split brain if it is killed, and names the backup that its start makes', () => {
+    splitBrain();
+    old.exitCode = 137;
+    poll();
+    expect(losses).toMatchObject([{ kind: 'crashed', wasSplit: true, writes: { least: 300 } }]);
+    store.setSaved([
+      { name: 'kept', at: Date.now(), topology: { id: 't' }, shards: [{ node: 'n0' }] } as unknown as Backup,
+    ]);
+    poll();
+    const { what, details = [] } = lossEntry(losses[1] as DataLoss, 'sentinel');
+    expect([what, ...details].map((one) => render(one)).join(' ')).toMatch(
+      /the backup "kept".*a split brain/,
+    );
+  });
+
   test('a detached replica loses its own writes when it follows again, and its master none', () => {
     heir.promote();
     poll();

@@ -1,0 +1,26 @@
+import { forksInReplies } from '../../core/model/losses/stream-forks';
+import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
+import { mastersOf, replicationOf } from '../../core/model/topology';
+import { replacementOf } from '../partition/plan-heal';
+
+/** A master that still runs beside the node that has taken its place. */
+export interface ReplacedMaster {
+  readonly master: NodeSnapshot;
+  readonly heir: NodeSnapshot;
+}
+
+export const replacedMasters = (topology: TopologySnapshot): ReplacedMaster[] =>
+  mastersOf(topology).flatMap((master) => {
+    const heir =
+      topology.shape === 'replication'
+        ? promotedReplicaOf(master, topology)
+        : replacementOf(master, topology);
+    return heir ? [{ master, heir }] : [];
+  });
+
+/** Without sentinels or a cluster, nothing says which master is right. Whoever promoted a replica has meant that one. */
+function promotedReplicaOf(master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
+  const stream = replicationOf(master)?.replicationId;
+  const fork = forksInReplies(topology).find(({ parent }) => parent.replicationId === stream);
+  return topology.nodes.find(({ id }) => id === fork?.node);
+}

@@ -1,0 +1,141 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { KEPT_MS } from '../../../../src/core/activity/timeline';
+import { Timelines } from '../../../../src/core/activity/timelines';
+import { silentLog } from '../../../../src/core/model/log';
+import type { DataLoss } from '../../../../src/core/model/losses/data-loss';
+import type { InterruptedDrill } from '../../../../src/core/model/observed/interrupted-drill';
+import { render, text } from '../../../../src/core/model/text';
+import { Store } from '../../../../src/core/monitor/store';
+import { isKeptEntry } from '../../../../src/core/stored/activity';
+import { packRecords, unpackRecords } from '../../../../src/core/stored/records';
+import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
+import { sentinelDrill } from '../../../page/snapshots/drill';
+
+const NOW = 1_000_000_000_000;
+
+beforeEach(() => void vi.useFakeTimers({ now: NOW }));
+afterEach(() => void vi.useRealTimers());
+
+const nodes = [observed(0, replica(1)), observed(1, master())];
+
+function startProcess() {
+  const store = new Store();
+  const timelines = new Timelines({
+    store,
+    log: silentLog,
+    now: Date.now,
+    isLookedAt: () => true,
+    targetTo: () => undefined,
+    askAll: async () => undefined,
+    onAttention: () => () => {},
+  });
+  store.setTopologies([topology('replication', nodes)]);
+  const losses = () => timelines.latest('t', 100).filter(({ loss }) => loss);
+  return {
+    store,
+    timelines,
+    said: () => losses().map(({ loss, what }) => `${loss}: ${render(what)}`),
+    dismiss: () =>
+      timelines.dismiss(
+        't',
+        losses().map(({ id }) => id),
+      ),
+    poll: () => store.setNodes('t', nodes),
+    stored: () => unpackRecords(packRecords(timelines.kept('t')) ?? '', isKeptEntry) ?? [],
+  };
+}
+
+const discarded = (more: Partial<Extract<DataLoss, { kind: 'discarded' }>>): DataLoss => ({
+  kind: 'discarded',
+  node: 't/n0',
+  heir: 't/n1',
+  stream: 'a',
+  at: NOW,
+  writes: { least: 1 },
+  ...more,
+});
+
+test('processes that know different things of a loss end with one entry that has all of it', () => {
+  const window = startProcess();
+  const command = startProcess();
+  window.timelines.addLoss('t', discarded({ writes: { least: 40, most: 40 } }));
+  command.timelines.addLoss('t', discarded({ bytes: 2000, backup: 'kept', at: NOW - 500 }));
+  expect(command.said()).toEqual([
+    'new: n0 discarded writes that it had acknowledged; the backup "kept" has its data',
+  ]);
+  command.timelines.join('t', window.stored());
+  command.poll();
+  window.timelines.join('t', command.stored());
+  const whole = ['new: n0 discarded 40 writes that it had acknowledged; the backup "kept" has its data'];
+  expect([window.said(), command.said()]).toEqual([whole, whole]);
+});
+
+test('a dismissed loss stays dismissed when a process finds it again days later, and knows more', () => {
+  const first = startProcess();
+  first.timelines.addLoss('t', discarded({ bytes: 2000 }));
+  first.dismiss();
+  vi.advanceTimersByTime(3 * KEPT_MS);
+  first.timelines.note('t', { severity: 'info', what: text('later'), nodes: [] });
+  const second = startProcess();
+  second.timelines.addLoss('t', discarded({ writes: { least: 40, most: 40 }, listedAfter: 100 }));
+  second.timelines.join('t', first.stored());
+  second.poll();
+  expect(second.said()).toEqual(['seen: n0 discarded 40 writes that it had acknowledged']);
+});
+
+test('the proof that a master had no writes overrules every doubt', async () => {
+  const { timelines, said } = startProcess();
+  timelines.addLoss('t', discarded({ writes: { least: 0 }, bytes: 98 }));
+  timelines.addLoss('t', discarded({ writes: { least: 0, most: 0 } }));
+  timelines.addLoss('t', discarded({ writes: { least: 0, most: 3 } }));
+  expect(said()).toEqual(['seen: n0 had no write that n1 lacks, so nothing was lost']);
+  expect(await timelines.findLosses('t')).toEqual([]);
+});
+
+test('a loss that release 2.0 has entered is not entered again', () => {
+  const { timelines, said } = startProcess();
+  const entry = {
+    id: 'x',
+    at: NOW + 900,
+    kind: 'role',
+    severity: 'error',
+    what: text('old'),
+    nodes: ['t/n0'],
+    loss: 'seen',
+  } as const;
+  timelines.join('t', [{ entry, revision: 1, observed: [], unique: false }]);
+  timelines.addLoss('t', discarded({ bytes: 2000 }));
+  expect(said()).toEqual(['seen: old']);
+});
+
+function lossInDrill(loss: DataLoss, lost: number | 'canceled'): string[] {
+  const { store, timelines, said, poll } = startProcess();
+  store.setDrills([], [{ node: 't/n0' } as InterruptedDrill]);
+  poll();
+  timelines.addLoss('t', loss);
+  store.setDrills([], []);
+  poll();
+  expect(said(), 'before the report').toEqual([]);
+  const felt = sentinelDrill.felt.map((client) => ({
+    ...client,
+    lost: Number(lost),
+    writes: { acknowledged: [], failed: [2] },
+  }));
+  const drill = { ...sentinelDrill, at: NOW - 9000, felt };
+  if (lost !== 'canceled') timelines.note('t', { severity: 'good', what: text('drill'), nodes: [], drill });
+  vi.advanceTimersByTime(30_000);
+  poll();
+  return said();
+}
+
+test('a drill that has lost no write is not contradicted', () => {
+  expect(lossInDrill(discarded({ writes: { least: 0, most: 3 } }), 0)).toEqual([]);
+  expect(lossInDrill(discarded({ writes: { least: 2, most: 2 } }), 0)).toEqual([]);
+  expect(lossInDrill(discarded({ bytes: 300 }), 0)).toEqual([]);
+});
+
+test('a loss during a drill is entered if the drill found one too, did not see the writer, or has no report', () => {
+  expect(lossInDrill(discarded({ bytes: 300 }), 5)).toHaveLength(1);
+  expect(lossInDrill(discarded({ writes: { least: 50, most: 50 } }), 0)).toHaveLength(1);
+  expect(lossInDrill(discarded({ bytes: 300 }), 'canceled')).toHaveLength(1);
+});

@@ -135,9 +135,9 @@ export const OPERATIONS: Readonly<
 
   async restore(window, topology) {
     const { saved } = await listBackups(await window.app.monitor.connect());
-    const backup = saved.find((one) => one.topology.id === topology.id);
+    const backup = saved.find((one) => one.topology.id === topology.id && !one.name.includes(' before '));
     if (!backup) return 'nothing was saved';
-    return render(await restoreTopology(window.app, backup, topology, window.operation));
+    return render((await restoreTopology(window.app, backup, topology, window.operation)).what);
   },
 
   async drill(window, topology) {

@@ -1,6 +1,8 @@
 import type { Command } from 'commander';
+import { plainLoss } from '../../api/core/plain-loss';
+import { backupOf } from '../../core/model/losses/data-loss';
 import { proposeHeal, proposePartition } from '../../topologies/partition/partition';
-import { nextCommand } from '../core/advice';
+import { inCommands, nextCommand } from '../core/advice';
 import { onTopology } from '../core/find-topology';
 import { ACCEPT_LOSS, changingCommand, orNode } from '../core/options';
 import { say } from '../core/output';
@@ -37,10 +39,28 @@ export function addCommands(program: Command): void {
         const proposal = await proposeHeal(app, topology);
         if (options.dryRun) return showPlans(invocation, await checked(invocation, proposal));
         for (const remark of proposal.remarks) out.note(say(remark));
-        const { nodes, started, backups, summary, remarks } = await out.showSlowSteps(() =>
+        const { nodes, started, backups, summary, remarks, losses } = await out.showSlowSteps(() =>
           proposal.run(operation),
         );
-        out.result({ nodes, started, backups, notes: remarks.map(say) }, [summary, ...remarks].map(say));
+        const lost = losses.map(({ what }) => `${say(what)}.`);
+        // The sentence about a loss names its backup.
+        const named = losses.flatMap(({ lostData }) => (lostData && backupOf(lostData)) ?? []);
+        const isRepeated = (line: string): boolean => named.some((backup) => line.includes(`“${backup}”`));
+        out.result(
+          {
+            nodes,
+            started,
+            backups,
+            losses: losses.map((entry) => plainLoss(entry, inCommands)),
+            notes: remarks.map(say),
+          },
+          [
+            say(summary),
+            ...lost,
+            ...remarks.map(say).filter((line) => !isRepeated(line)),
+            ...(lost.length > 0 ? nextCommand('To see the lost writes', 'lost-writes', topology.name) : []),
+          ],
+        );
       }),
     );
 }

@@ -63,6 +63,16 @@ export function planHeal(topology: TopologySnapshot): HealPlan {
 export const mastersAtStake = ({ stakes }: HealPlan): NodeSnapshot[] =>
   stakes.map(({ node }) => node).filter((node) => observedRole(node) === 'master');
 
+/** The nodes that could replace a master. One that does not respond may belong to any shard. */
+export const othersInShard = (master: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot[] =>
+  dataNodes(topology).filter(
+    (node) =>
+      node.id !== master.id &&
+      (topology.shape !== 'cluster' ||
+        !observedRole(node) ||
+        slotsInBoth(slotsOfShard(node), slotsOfShard(master)).length > 0),
+  );
+
 /** The master that a node will have to copy, if it cannot have done so all along. */
 export function replacementOf(node: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
   const role = observedRole(node);

@@ -22,6 +22,7 @@ import {
   throwIfCancelled,
   warnOf,
 } from '../../core/model/failure';
+import type { DataLoss } from '../../core/model/losses/data-loss';
 import { namesOf } from '../../core/model/node-names';
 import { isUp } from '../../core/model/node-presence';
 import { NEVER, type OperationContext, refuseLoss } from '../../core/model/operation-context';
@@ -41,6 +42,7 @@ import { HealBackups, type NodeBackup } from './heal-backups';
 import { trustedUntil } from './master-trust';
 import { PausedMasters } from './paused-masters';
 import { type HealPlan, mastersAtStake, planHeal, replacementOf, type Stake } from './plan-heal';
+import { endedMasters, lossesOfEnded } from './restarted-masters';
 import {
   afterRestarts,
   holdOutdated,
@@ -80,11 +82,15 @@ export function refuseUnseenLoss({ silent }: HealPlan, operation: OperationConte
   );
 }
 
+/** Gets the losses that only a heal knows of, and its proofs that a replaced master has lost nothing. */
+type LossListener = (losses: readonly DataLoss[]) => Promise<void>;
+
 /** @throws LossRefused, Failure, Cancelled; running it again continues */
 export async function runHeal(
   monitor: Provisioner,
   topologyId: string,
   operation: OperationContext,
+  onLosses?: LossListener,
 ): Promise<Healed> {
   const engine = await monitor.connect();
   const listed = await monitor.query(topologyId, { relist: true, retry: true });
@@ -102,7 +108,7 @@ export async function runHeal(
   const task = { monitor, topology, operation };
   using paused = new PausedMasters(task, await stillPaused(engine, record));
   try {
-    const rest = await new Healing(task, record, paused).run();
+    const rest = await new Healing(task, record, paused).run(onLosses);
     const nodes = topology.nodes.filter((node) => record.nodes.some(({ id }) => id === node.id));
     return { nodes: nodes.map(({ name }) => name), ...rest };
   } catch (error) {
@@ -139,7 +145,7 @@ class Healing {
     this.#isCutWhole = partition?.nodes.length === record.nodes.length && !partition.isUnfinished;
   }
 
-  async run(): Promise<Omit<Healed, 'nodes'>> {
+  async run(onLosses: LossListener | undefined): Promise<Omit<Healed, 'nodes'>> {
     const { monitor, operation, topology: before } = this.task;
     const { topology, stakes } = await this.#secure().catch(async (error: unknown) => {
       if (this.#isCutWhole)
@@ -151,10 +157,18 @@ class Healing {
     for (const { node, winner, isDecided } of stakes) if (isDecided) await this.#demote(node, winner);
     await removeCut(monitor, before.id, this.record, operation);
     const doubted = await this.#settle();
+    const ended = await endedMasters(await monitor.connect(), this.record);
     const started = await this.#startStopped();
     const now = await this.#query();
     await this.#backups.discardNeedless(now, doubted);
     const backups = await this.#backups.list();
+    const found = { backups, compared: this.#backups.compared, at: monitor.now() };
+    const ofEnded = lossesOfEnded(ended, now, found);
+    // A master that has restarted has a new stream, but its backup has the writes of both.
+    const ofRunning = this.#backups
+      .lossesIn(now)
+      .filter(({ node }) => !ofEnded.some((one) => one.node === node));
+    await onLosses?.([...ofRunning, ...ofEnded]);
     await removeRecord(monitor, before.id, operation);
     const masters = mastersOf(now);
     if (before.shape === 'replication' && masters.length > 1)
@@ -196,8 +210,8 @@ class Healing {
       const writable = mastersAtStake(plan).filter((node) => !this.paused.has(node));
       await this.paused.pause(writable);
       if (writable.length > 0) continue;
-      for (const { node, needsBackup } of plan.stakes)
-        if (needsBackup) await this.#backups.save(topology, node);
+      for (const { node, winner, needsBackup } of plan.stakes)
+        if (needsBackup) await this.#backups.save(topology, node, winner);
       throwIfCancelled(operation.signal);
       return { topology, stakes: plan.stakes };
     }
@@ -276,7 +290,7 @@ class Healing {
     for (const node of masters) {
       const winner = replacementOf(node, topology);
       // Its pause can make the sentinels replace a master that was not at stake.
-      if (winner && !hasAllWritesOf(winner, node)) await this.#backups.save(topology, node);
+      if (winner && !hasAllWritesOf(winner, node)) await this.#backups.save(topology, node, winner);
       await this.#demote(node, winner);
       if (winner || !observedRole(node)) continue;
       const connection = this.paused.connectionTo(node);

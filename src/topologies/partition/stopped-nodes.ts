@@ -10,6 +10,7 @@ import { outageOf } from '../../core/model/health/outage';
 import { someNames } from '../../core/model/node-names';
 import { isPresent, isUp } from '../../core/model/node-presence';
 import { areSeparated } from '../../core/model/observed/partition';
+import { LossRefused } from '../../core/model/operation-context';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
@@ -23,7 +24,7 @@ import {
 import { userAction } from '../../core/model/user-actions';
 import type { Provisioner } from '../../core/monitor/roles';
 import { poll } from '../../core/wait';
-import type { Task, Work } from '../nodes/node-handle';
+import type { Remark, Task, Work } from '../nodes/node-handle';
 import { reportingWait, settleAll } from '../nodes/wait';
 import { failsOverByItself, holdReplica } from '../start-stop/holds';
 import { notRunning, rebuild, startNodes } from '../start-stop/lifecycle';
@@ -119,13 +120,17 @@ export async function holdOutdated(
 export async function startStopped(task: Task<Provisioner>, backedUp: readonly string[]): Promise<Text[]> {
   const { monitor, topology, operation } = task;
   const ids = startableNodes(topology).map(({ id }) => id);
-  const remarks =
-    ids.length > 0
-      ? [
-          ...(await startNodes(monitor, ids, operation, { afterPartition: { backedUp } })),
-          ...(await confirmStarted(monitor, ids, operation)),
-        ]
-      : [];
+  const start = (acceptLoss: boolean): Promise<readonly Remark[]> =>
+    startNodes(monitor, ids, { ...operation, acceptLoss }, { afterPartition: { backedUp } });
+  const remarks: Remark[] = [];
+  if (ids.length > 0) {
+    // A start that may lose data makes no backups at all, whereas a heal gives up only those that fail.
+    const started = await start(false).catch((error: unknown) => {
+      if (error instanceof LossRefused && operation.acceptLoss) return start(true);
+      throw error;
+    });
+    remarks.push(...started, ...(await confirmStarted(monitor, ids, operation)));
+  }
   if ((await readSentinelPauses(await monitor.connect(), topology)).length > 0)
     remarks.push(...(await resumeSentinels(monitor, topology.id, operation)));
   if (ids.length === 0) remarks.push(...(await releaseHolds(task, topology.id, { waitMs: BACK_MS })));

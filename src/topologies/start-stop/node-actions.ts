@@ -8,6 +8,8 @@ import type { Effects, TopologySnapshot } from '../../core/model/snapshot';
 import { joinTexts, nameList, type Text, text } from '../../core/model/text';
 import type { EngineMonitor } from '../../core/monitor/engine-monitor';
 import type { Remark, Server } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
+import { prepareEndOfPartition } from '../partition/restarted-masters';
 import { runOperation } from '../run-operation';
 import {
   type Confirmation,
@@ -191,10 +193,14 @@ export async function actOnNodes(
   }
   // Sentinels that we have left paused must not wake up before an old master is a replica, so a start goes first.
   const resumed = name === 'unpause' || name === 'restart' ? await resume(ids) : [];
+  const endings = gathers.includes('start')
+    ? await settleAll([...topologies.values()].map((topology) => prepareEndOfPartition(app, topology)))
+    : [];
   const remarks = await app.features
     .recordAction(app.monitor, name, chosen, () => inAll(operation))
     .catch(failAfter(() => resumed.map(({ what }) => what)));
   const done = () => [describeAction(name, chosen, nameList).done, ...remarks.map(({ what }) => what)];
   const resumedAfter = gathers.includes('start') ? await resume().catch(failAfter(done)) : [];
+  for (const end of endings) await end?.(operation).catch(failAfter(done));
   return [...resumed, ...remarks, ...resumedAfter];
 }

@@ -8,14 +8,6 @@ export interface Partition {
   readonly isUnfinished?: true;
 }
 
-/** A partition that was never healed, whether or not restarts have ended its cut. */
-export interface UnhealedPartition {
-  /** ms since 1970. */
-  readonly since: number;
-  /** The masters that have stopped or restarted since, by node id, with the replication id that they had at the cut. */
-  readonly restartedMasters: readonly { readonly id: string; readonly stream: string }[];
-}
-
 type Parted = { readonly partition?: Partition | undefined };
 
 type Identified = { readonly id: string };

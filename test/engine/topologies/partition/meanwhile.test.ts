@@ -31,6 +31,18 @@ async function prune({ id }: TopologySnapshot): Promise<void> {
   await docker('volume', 'rm', ...unused);
 }
 
+const infoOf = (node: NodeSnapshot): Promise<string> =>
+  connect(node)
+    .on('error', () => {})
+    .info('replication')
+    .catch(String);
+
+/** Until then, the sentinels would give up a failover whose new master is killed. */
+const untilNamed = (t: TopologySnapshot, heir: NodeSnapshot): Promise<unknown> =>
+  lab.see(t.id, 'the end of the failover', 20_000, ({ nodes }) =>
+    nodes.flatMap(viewsOf).every(({ masterPort }) => masterPort === heir.port),
+  );
+
 /** The old master has acknowledged 7, and the new one 8. */
 async function splitBrain(t: TopologySnapshot): Promise<{ old: NodeSnapshot; heir: NodeSnapshot }> {
   const old = headOf(t);
@@ -40,10 +52,7 @@ async function splitBrain(t: TopologySnapshot): Promise<{ old: NodeSnapshot; hei
     await connect(existing(replicasOf(t)[0])).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
   const heir = await lab.untilReplaced(t);
   await expect.poll(() => connect(heir).set(KEY, 8).catch(String), { timeout: 10_000 }).toBe('OK');
-  if (t.shape === 'sentinel')
-    await lab.see(t.id, 'the end of the failover', 20_000, (now) =>
-      now.nodes.flatMap(viewsOf).every(({ masterPort }) => masterPort === heir.port),
-    );
+  await untilNamed(t, heir);
   return { old, heir };
 }
 
@@ -58,7 +67,10 @@ testRows<[Shape, 'containers' | 'host', 'kill' | 'rm']>([
     const t = await lab.up(shape, 'redis:7.0', { clients, replicas: 1, ...slow });
     const { old, heir } = await splitBrain(t);
     await docker(...(how === 'rm' ? ['rm', '-f'] : ['kill']), ...containers(heir));
-    const { started, backups } = await lab.heal(t.id);
+    const { started, backups, losses } = await lab.heal(t.id);
+    expect(losses.map(({ lostData }) => lostData)).toMatchObject([
+      { node: old.id, backup: backups[0]?.backup },
+    ]);
     expect(started).toEqual([heir.name]);
     expect(backups.map(({ node }) => node)).toEqual([old.name]);
     expect(await lab.savedValue(backups[0]?.backup, t)).toBe(7);
@@ -84,12 +96,60 @@ test('heal backs up a replaced master whose cut a restart by Docker has ended', 
   const t = await lab.up('sentinel', 'redis:7.0', { replicas: 1, sentinels: 1, quorum: 1 });
   const { old, heir } = await splitBrain(t);
   await docker('restart', '-t', '1', ...containers(old));
-  const { nodes, backups } = await lab.heal(t.id);
+  const { nodes, backups, losses } = await lab.heal(t.id);
+  expect(losses.map(({ lostData }) => lostData)).toMatchObject([
+    { node: old.id, backup: backups[0]?.backup },
+  ]);
   expect([nodes, backups.map(({ node }) => node)]).toEqual([[old.name], [old.name]]);
   expect(await lab.savedValue(backups[0]?.backup, t)).toBe(7);
   expect(await connect(heir).wait(1, 15_000)).toBe(1);
   expect(render((await lab.heal(t.id)).summary)).toContain('Nothing to do');
 }, 120_000);
+
+test('heal names the loss of a master that Docker has restarted, and that has copied the new one since', async () => {
+  const t = await lab.up('cluster', 'redis:7.0', { nodeTimeoutMs: 20_000 });
+  const { old } = await splitBrain(t);
+  await docker('restart', '-t', '1', ...containers(old));
+  await expect.poll(() => infoOf(old), { timeout: 30_000 }).toContain('master_link_status:up');
+  const { losses } = JSON.parse(await succeed('heal', t.name, '--json'));
+  expect(losses).toMatchObject([{ node: old.name, certain: false }]);
+  expect(JSON.parse((await cli('status', t.name, '--json')).stdout).losses).toEqual(losses);
+}, 120_000);
+
+test('starting a killed master that was cut off names its backup as a loss, and leaves nothing to heal', async () => {
+  const t = await lab.up('sentinel', 'redis:7.0', { replicas: 1, sentinels: 1, quorum: 1 });
+  const { old } = await splitBrain(t);
+  await succeed('kill', t.name, old.name);
+  await succeed('start', t.name);
+  const { losses } = JSON.parse((await cli('status', t.name, '--json')).stdout);
+  expect(losses).toMatchObject([{ node: old.name }]);
+  expect(await lab.savedValue(losses[0].backup, t)).toBe(7);
+  expect(await succeed('heal', t.name)).toContain('Nothing to do');
+}, 120_000);
+
+testRows<[number]>([[0], [40]])(
+  'heal counts exactly the %i writes of a replaced master, and warns and backs up only if there are any',
+  async (count) => {
+    const t = await lab.up('sentinel', 'redis:7.0', { replicas: 1, sentinels: 1, quorum: 1 });
+    const old = headOf(t);
+    const client = connect(old);
+    await client.set(KEY, 0);
+    await client.wait(1, 5000);
+    await lab.partition(t.id, old);
+    await untilNamed(t, await lab.untilReplaced(t));
+    for (let i = 0; i < count; i++) await client.incr(KEY);
+    const { plans } = JSON.parse(await succeed('heal', t.name, '--dry-run', '--json'));
+    const { backups, losses } = JSON.parse(await succeed('heal', t.name, '--json'));
+    if (count === 0)
+      expect([JSON.stringify(plans).includes('discard'), backups, losses]).toEqual([false, [], []]);
+    else {
+      expect(JSON.stringify(plans)).toContain('discard 40 writes');
+      expect(losses).toMatchObject([{ node: old.name, count: 40, backup: backups[0].backup }]);
+    }
+    expect(JSON.parse((await cli('status', t.name, '--json')).stdout).losses).toEqual(losses);
+  },
+  120_000,
+);
 
 test('after a prune, a window and a new process still know of the partition, and heal ends it', async () => {
   const t = await lab.up('replication', 'redis:7.0', { replicas: 1 });

@@ -118,6 +118,7 @@ test('a replica gets no write while it is cut off, and catches up without a back
     nodes: [node.name],
     started: [],
     backups: [],
+    losses: [],
     notes: [],
   });
   await lab.see(t.id, 'its end', 10_000, ({ partition }) => !partition);

@@ -1,10 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import { parseCut } from '../../../../src/core/docker/networks/observed-cut';
+import { nodeCapabilities, topologyCapabilities } from '../../../../src/core/model/capabilities';
+import { shownState } from '../../../../src/core/model/health/shown-state';
 import type {
   Answer,
   NodeSnapshot,
   SentinelView,
   TopologySnapshot,
 } from '../../../../src/core/model/snapshot';
+import { render, text } from '../../../../src/core/model/text';
+import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { planHeal } from '../../../../src/topologies/partition/plan-heal';
 import { planPartition } from '../../../../src/topologies/partition/plan-partition';
 import { master, observed, replica, sentinel, topology } from '../../../fixtures/offline/observed';
@@ -65,6 +70,22 @@ describe('what healing a Sentinel topology puts at stake', () => {
     expect(plan.stakes.map(({ node }) => node.name)).toEqual(['n0']);
   });
 
+  test('a master if the sentinels name a node that was killed, which is then to be started', () => {
+    const sentinels = [2, 3, 4].map((n) => observed(n, sentinel(MOVED), { intended: 'sentinel' }));
+    const killed = observed(1, { kind: 'notRunning', since: 1 }, { container: { state: 'exited' } });
+    const whole = topology('sentinel', [observed(0, master(200)), killed, ...sentinels]);
+    const plan = planHeal({ ...whole, partition: { nodes: ['t/n0'], since: 1 } });
+    expect(plan.stakes).toMatchObject([
+      { node: { name: 'n0' }, winner: killed, needsBackup: true, isDecided: true },
+    ]);
+    expect(plan.stopped).toEqual([killed]);
+  });
+
+  test('a master that a sentinel is about to replace, even if a restart has ended its cut', () => {
+    expect(stakes(replica(0), {}, [])).toEqual([]);
+    expect(stakes(replica(0), { flags: ['master', 'failover_in_progress'] }, [])).toEqual(['n0>?']);
+  });
+
   test('the highest epoch wins, also if only one sentinel has it', () => {
     // The majority is with n0, and could still elect it again.
     expect(stakes(master(), MOVED, [1, 2])).toEqual(['n0>n1', 'n1>?']);
@@ -74,5 +95,49 @@ describe('what healing a Sentinel topology puts at stake', () => {
     const during = (failoverState: string) => stakes(master(), { replicas: [promoted], failoverState }, [0]);
     expect(during('wait_promotion')).toEqual(['n0>?']);
     expect(during('reconf_slaves')).toEqual(['n0>n1']);
+  });
+});
+
+test('a cut is read from the rejecting routes and the listening sockets of a container', () => {
+  const tables = [
+    'Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT',
+    'eth0\t00000000\t010012AC\t0003\t0\t0\t0\t00000000\t0\t0\t0',
+    'eth0\t0C0012AC\t00000000\t0005\t0\t0\t0\tFFFFFFFF\t0\t0\t0',
+    '*\t0B0012AC\t00000000\t0205\t0\t0\t0\tFFFFFFFF\t0\t0\t0',
+    '  sl  local_address rem_address   st tx_queue rx_queue',
+    '   0: 5600007F:18EB 00000000:0000 0A 00000000:00000000',
+    '   1: 0100007F:18EC 00000000:0000 0A 00000000:00000000',
+  ].join('\n');
+  expect(parseCut(tables, 6379)).toEqual({ blocked: ['172.18.0.11'], usesBind: true });
+  expect(parseCut(tables, 6380).usesBind).toBe(false);
+});
+
+describe('the views of a partition', () => {
+  const cut: TopologySnapshot = { ...pair, partition: { nodes: ['t/n1'], since: 1 } };
+  const unfinished: TopologySnapshot = {
+    ...pair,
+    partition: { nodes: ['t/n1'], since: 1, isUnfinished: true },
+  };
+  const headline = (snapshot: TopologySnapshot, diagnosed = snapshot): string =>
+    render(shownState(snapshot, evaluateNow(diagnosed, 1)).health.sentence);
+
+  test('offer to heal and to kill, but not to stop', () => {
+    const offered = (snapshot: TopologySnapshot): string[] => [
+      ...topologyCapabilities(snapshot),
+      ...nodeCapabilities('replica', observed(1, replica(0)), snapshot),
+    ];
+    expect(offered(pair)).toEqual(expect.arrayContaining(['stoppableAll', 'stoppable', 'switchable']));
+    expect(offered(cut)).toEqual(expect.arrayContaining(['healable', 'pausable', 'removable']));
+    expect(offered(cut).filter((word) => /^(stoppable|switchable)/.test(word))).toEqual([]);
+  });
+
+  test('say that healing has not finished only if no heal is running', () => {
+    expect(headline(unfinished)).toContain('has not finished');
+    const healing = { doing: text('Healing the partition of {0}', 't'), effects: {}, since: 1 };
+    expect(headline({ ...unfinished, activities: [healing] }, unfinished)).toBe('Healing the partition of t');
+  });
+
+  test('do not show the finding of an earlier round once it is healed', () => {
+    expect(headline(pair, unfinished)).toBe(headline(pair));
   });
 });

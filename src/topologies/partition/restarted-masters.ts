@@ -1,0 +1,121 @@
+/**
+ * A server forgets its replication id when it restarts, so no reply and no log tells that a master which was cut off has
+ * discarded writes afterwards. Only the record of the partition knows that master and its stream.
+ */
+
+import type { Application } from '../../core/application';
+import { inspectContainer } from '../../core/docker/containers/containers';
+import type { Engine } from '../../core/docker/engine';
+import { ignoreNotFound } from '../../core/docker/engine-errors';
+import {
+  type PartitionRecord,
+  readPartitionRecord,
+  removePartitionRecord,
+} from '../../core/docker/records/partition-records';
+import { TopologyBusy } from '../../core/locks/topology-locks';
+import { startableNodes } from '../../core/model/capabilities';
+import { ignoring } from '../../core/model/failure';
+import type { DataLoss } from '../../core/model/losses/data-loss';
+import type { OperationContext } from '../../core/model/operation-context';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { text } from '../../core/model/text';
+import { masterOf, replicationOf } from '../../core/model/topology';
+import { settleAll } from '../nodes/wait';
+import { runOperation } from '../run-operation';
+import { backupsSince, type NodeBackup } from './heal-backups';
+import { planHeal } from './plan-heal';
+
+/** A master whose server has ended since the cut was made. */
+export interface EndedMaster {
+  readonly id: string;
+  readonly stream: string;
+  /** It has not run since, so its files are as it has left them. */
+  readonly isUntouched: boolean;
+}
+
+/** Has to be read before those masters are started. @throws Failure */
+export async function endedMasters(engine: Engine, { masters }: PartitionRecord): Promise<EndedMaster[]> {
+  const found = await settleAll(
+    masters.map(async ({ id, stream, container, startedAt }): Promise<EndedMaster[]> => {
+      const state = (await inspectContainer(engine, container).catch(ignoreNotFound))?.State;
+      const isUntouched = state?.StartedAt === startedAt;
+      return isUntouched && state?.Running ? [] : [{ id, stream, isUntouched }];
+    }),
+  );
+  return found.flat();
+}
+
+/**
+ * The losses of those masters that are replicas now. Nobody can count their writes.
+ * @param compared the ids of the nodes that were found to have nothing of their own after their restart
+ */
+export function lossesOfEnded(
+  masters: readonly EndedMaster[],
+  topology: TopologySnapshot,
+  found: {
+    readonly backups: readonly NodeBackup[];
+    readonly compared: readonly string[];
+    readonly at: number;
+  },
+): DataLoss[] {
+  return masters.flatMap(({ id, stream, isUntouched }): DataLoss[] => {
+    const node = topology.nodes.find((one) => one.id === id);
+    const heir = node && masterOf(node, topology);
+    if (!node || !heir) return [];
+    const backup = found.backups.findLast((one) => one.node === node.name)?.backup;
+    // A start backs up all files that may have writes of their own, but only an append-only file has every write.
+    const wasChecked = topology.spec?.persistence === 'aof' && (isUntouched || found.compared.includes(id));
+    // A full synchronization would have cleared its former replication id.
+    const hasContinued = replicationOf(node)?.former !== undefined && topology.spec?.persistence === 'aof';
+    if (backup === undefined && (wasChecked || hasContinued)) return [];
+    return [
+      { kind: 'discarded', node: id, heir: heir.id, stream, at: found.at, writes: { least: 0 }, backup },
+    ];
+  });
+}
+
+/** Returns once they are stored, because the record from which they were worked out goes next. */
+export async function enterLosses(
+  { timeline }: Application,
+  topologyId: string,
+  losses: readonly DataLoss[],
+): Promise<void> {
+  for (const loss of losses) timeline.addLoss(topologyId, loss);
+  // The exchange with the stored activity also writes.
+  if (losses.length > 0) await timeline.readStored();
+}
+
+/**
+ * A kill ends the cut of a node, so `start` can take the place of `heal`. Call this before the start.
+ * @returns what to run after it: it enters the losses, and removes the record if nothing is left to heal
+ * @throws Failure
+ */
+export async function prepareEndOfPartition(
+  app: Application,
+  before: TopologySnapshot,
+): Promise<((operation: OperationContext) => Promise<void>) | undefined> {
+  const { monitor } = app;
+  if (before.origin !== 'created' || before.partition) return undefined;
+  const engine = await monitor.connect();
+  const record = await readPartitionRecord(engine, before);
+  if (!record) return undefined;
+  const masters = await endedMasters(engine, record);
+  const end = async (operation: OperationContext): Promise<void> => {
+    const topology = await monitor.query(before.id, { relist: true, retry: true });
+    const backups = await backupsSince(engine, topology, record.since);
+    await enterLosses(
+      app,
+      before.id,
+      lossesOfEnded(masters, topology, { backups, compared: [], at: monitor.now() }),
+    );
+    const { stakes, silent } = planHeal(topology);
+    if (topology.partition || [stakes, silent, startableNodes(topology)].some(({ length }) => length > 0))
+      return;
+    await operation.proveLock?.();
+    await removePartitionRecord(engine, topology);
+  };
+  const shown = { doing: text('Removing the record of the partition'), duringPartition: true };
+  // The record then stays for a later start or heal.
+  const ignoreBusy = ignoring((error) => error instanceof TopologyBusy);
+  return (operation) => runOperation(app, before, shown, operation, end).catch(ignoreBusy);
+}

@@ -24,6 +24,7 @@ import { requireRoot } from '../test/lab/unavailable';
 import { runChanges } from '../test/search/change-round';
 import { DataRounds } from '../test/search/data-rounds';
 import { LosslessRounds } from '../test/search/lossless-rounds';
+import { PartitionRounds } from '../test/search/partitions/partition-rounds';
 import { planChanges } from '../test/search/plan-changes';
 import { planRound } from '../test/search/plan-round';
 import { runRound } from '../test/search/run-round';
@@ -59,6 +60,8 @@ interface SearchOptions {
   readonly sequences: boolean;
   /** Run those sequences in which two clients write all the time. */
   readonly busy: boolean;
+  /** Only run sequences that begin with a partition and end with a heal. Needs Docker. */
+  readonly partitions: boolean;
   /** The name under which the results of sequences are kept. */
   readonly build: string;
   /** Run nothing, and judge the last of these files with results of sequences against the others. */
@@ -88,6 +91,7 @@ function searchOptions(args: string[]): SearchOptions {
     lossless: flag,
     sequences: flag,
     busy: flag,
+    partitions: flag,
     build: text,
     compare: text,
     images: text,
@@ -105,7 +109,8 @@ function searchOptions(args: string[]): SearchOptions {
   if (seeds?.some(Number.isNaN)) throw new Error(`--seeds ${values.seeds}: not numbers with commas between`);
   if (values.busy && !values.sequences) throw new Error('--busy needs --sequences');
   const last = existsSync(nextFile) ? Number(readFileSync(nextFile, 'utf8')) : 1;
-  const usualImages = values.sequences ? SEQUENCE_IMAGES : values.states ? STATE_IMAGES : LAB_IMAGES;
+  const usualImages =
+    values.sequences || values.partitions ? SEQUENCE_IMAGES : values.states ? STATE_IMAGES : LAB_IMAGES;
   mkdirSync(resultsDir, { recursive: true });
   return {
     seed: number('seed', last),
@@ -119,11 +124,12 @@ function searchOptions(args: string[]): SearchOptions {
     lossless: values.lossless,
     sequences: values.sequences,
     busy: values.busy,
+    partitions: values.partitions,
     build: values.build ?? 'current',
     compare: values.compare?.split(','),
     images: values.images?.split(',') ?? usualImages,
     faults: values.faults,
-    docker: values.docker || values.faults,
+    docker: values.docker || values.faults || values.partitions,
     verbose: values.verbose,
   };
 }
@@ -141,6 +147,7 @@ async function search(
     states,
     lossless,
     sequences,
+    partitions,
     images,
     faults,
     verbose,
@@ -148,6 +155,7 @@ async function search(
   faultRounds: FaultRounds,
   stateRounds: StateRounds,
   sequenceRounds: SequenceRounds,
+  partitionRounds: PartitionRounds,
   sockets: readonly string[],
   ending: AbortSignal,
   say: Say,
@@ -163,13 +171,14 @@ async function search(
       const seed = seeds?.[next - first] ?? next;
       next++;
       underWay.add(seed);
-      const all = !data && !changes && !states && !faults && !sequences && !lossless;
+      const all = !data && !changes && !states && !faults && !sequences && !partitions && !lossless;
       const survivesFaults = !all || (await passes(seed, images, verbose, say));
       const keepsData = !(all || data) || (await dataRounds.passes(seed, verbose, say));
       const survivesChanges = !(all || changes) || (await passesChanges(seed, images, verbose, say));
       const survivesDamage = !(all || states) || (await stateRounds.passes(seed, verbose, say));
       const isDiagnosed = !faults || (await faultRounds.passes(seed, verbose, say));
       const keepsWrites = !sequences || (await sequenceRounds.passes(seed, sockets[worker], verbose, say));
+      const isHealed = !partitions || (await partitionRounds.passes(seed, verbose, say));
       const isSilent = !lossless || (await losslessRounds.passes(seed, verbose, say));
       if (
         !isSilent ||
@@ -178,6 +187,7 @@ async function search(
         !survivesChanges ||
         !survivesDamage ||
         !isDiagnosed ||
+        !isHealed ||
         !keepsWrites
       )
         failed.push(seed);
@@ -237,7 +247,7 @@ live(async (atEnd, ending) => {
   /** @param ownEngines starts an engine for each worker, and returns their sockets */
   const run = async (ownEngines?: () => Promise<string[]>): Promise<number> => {
     await ensureImages(options.faults ? LAB_IMAGES : options.images, say);
-    const takesOtherBuilds = options.faults || options.states || options.sequences;
+    const takesOtherBuilds = options.faults || options.states || options.sequences || options.partitions;
     if (!options.lossless && !(takesOtherBuilds && process.env.LAB_COMMAND_LINE)) await buildExtension(say);
     if (options.busy && !process.env.LAB_COMMAND_LINE) {
       say('building the npm package, for its test library');
@@ -259,7 +269,18 @@ live(async (atEnd, ending) => {
     atEnd(async () => stateRounds.summarize(say));
     const sequenceRounds = new SequenceRounds(options, ending);
     atEnd(async () => sequenceRounds.summarize(say));
-    const failed = await search(options, faultRounds, stateRounds, sequenceRounds, sockets, ending, say);
+    const partitionRounds = new PartitionRounds(options, ending);
+    atEnd(async () => partitionRounds.summarize(say));
+    const failed = await search(
+      options,
+      faultRounds,
+      stateRounds,
+      sequenceRounds,
+      partitionRounds,
+      sockets,
+      ending,
+      say,
+    );
     say(failed.length > 0 ? `failed: ${failed.join(', ')}` : 'every round passed');
     return failed.length > 0 ? 1 : 0;
   };

@@ -75,10 +75,17 @@ export class Programs {
     return { refusal, isCanceled: false, stdout, stderr };
   }
 
+  /** Runs a command, and ends it with SIGKILL unless it is done by then. @returns what it has printed */
+  async killAfter(afterMs: number, args: readonly string[]): Promise<string> {
+    const { stdout, stderr } = await this.#spawn(args, AbortSignal.timeout(afterMs), 'SIGKILL');
+    return stdout + stderr;
+  }
+
   /** @returns as `end`, the exit code or the signal */
   #spawn(
     args: readonly string[],
     cancel: AbortSignal | undefined,
+    signal: NodeJS.Signals = 'SIGINT',
   ): Promise<{ end: number | string | undefined; stdout: string; stderr: string }> {
     const program = process.env.LAB_COMMAND_LINE ?? join(projectDir, 'dist', 'command-line.js');
     return new Promise((settle) => {
@@ -88,7 +95,7 @@ export class Programs {
         { timeout: TIMEOUT_MS + CLEANED_UP_MS, killSignal: 'SIGKILL', env: this.#env },
         (error, stdout, stderr) => settle({ end: error ? (error.code ?? error.signal) : 0, stdout, stderr }),
       );
-      cancel?.addEventListener('abort', () => child.kill('SIGINT'));
+      cancel?.addEventListener('abort', () => child.kill(signal));
     });
   }
 

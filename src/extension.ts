@@ -187,10 +187,10 @@ export function createSessions(
   return sessions;
 }
 
-/** Cleans up after drills whose windows were closed, and restores that have left clients locked out, as soon as any are listed. */
+/** Cleans up after drills whose windows were closed, and operations that have left temporary changes, as soon as any are listed. */
 function cleanUpInterrupted(context: CommandContext): Disposable {
   const { store } = context.monitor;
-  const run = (name: 'undoInterruptedDrills' | 'endLockouts', subject: string): void => {
+  const run = (name: 'undoInterruptedDrills' | 'undoAllLeftChanges', subject: string): void => {
     import('./ui/deferred')
       .then((deferred) => deferred[name](context))
       .catch((error: unknown) => context.log.error(`${subject}: ${errorMessage(error)}`));
@@ -198,8 +198,8 @@ function cleanUpInterrupted(context: CommandContext): Disposable {
   const unsubscribe = store.subscribe(({ kind }) => {
     if (kind !== 'list') return;
     if (store.interruptedDrills.length > 0) run('undoInterruptedDrills', 'interrupted drills');
-    if (store.topologies.some(({ unfinishedRestore }) => unfinishedRestore?.refusesClients))
-      run('endLockouts', 'interrupted restores');
+    if (store.topologies.some(({ temporaryChanges }) => temporaryChanges === 'left'))
+      run('undoAllLeftChanges', 'interrupted operations');
   });
   return new Disposable(unsubscribe);
 }

@@ -7,7 +7,7 @@ import type { TopologySnapshot } from '../core/model/snapshot';
 import { type Text, text } from '../core/model/text';
 import type { TopologyLocation } from '../core/monitor/engine-sessions';
 import { refreshAll, topologyNamed } from '../core/monitor/lookup';
-import { admitLockedOutClients } from './backup/left-lockouts';
+import { checkLeftChanges } from './temporary-changes/check-left-changes';
 
 /** Lists the topologies on all engines, and queries their nodes. @throws Failure if no engine can be reached */
 export async function listTopologies({ sessions }: Application): Promise<readonly TopologyLocation[]> {
@@ -27,7 +27,7 @@ export async function readTopology(app: Application, wanted: string | undefined)
 
 /**
  * Like {@link readTopology}, for callers that may change it: first undoes the faults that interrupted drills left behind,
- * and the lockout of an interrupted restore.
+ * and the temporary changes of any interrupted operation.
  * @param onNote is told what was undone
  * @throws Failure, Cancelled
  */
@@ -38,7 +38,7 @@ export async function openTopology(
   onNote: (note: Text) => void = (note) => operation.step(note),
 ): Promise<TopologySnapshot> {
   const id = await locate(app, wanted);
-  await admitLockedOutClients(app.at(id), id, onNote);
+  await checkLeftChanges(app.at(id), id, onNote);
   for (const note of await app.features.undoInterruptedDrills(app.at(id), id, operation)) onNote(note);
   return queryTopology(app, id);
 }

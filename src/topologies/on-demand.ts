@@ -3,5 +3,5 @@
 
 export { importIntoTopology } from './backup/backup';
 export { findData, imageForSources } from './backup/data-sources';
-export { endLeftLockouts } from './backup/lockout/admit-clients';
+export { undoLeftChanges } from './temporary-changes/undo-left-changes';
 export { loadTopologyFile } from './topology-file/load-topology-file';

@@ -9,16 +9,17 @@ import { beginWork, isWorkOn, revokeWork } from '../core/locks/work-lease';
 import { isStopped } from '../core/model/capabilities';
 import { assertPossible } from '../core/model/conditions';
 import { Cancelled, errorMessage, Failure, warnOf, withCause } from '../core/model/failure';
+import { isUp } from '../core/model/node-presence';
 import { LockLost, type OperationContext } from '../core/model/operation-context';
 import type { Effects, TopologySnapshot } from '../core/model/snapshot';
 import { isReadOnly, readOnlyFailure } from '../core/model/sources';
 import { joinTexts, type Text, text } from '../core/model/text';
 import type { NodeControl } from '../core/monitor/roles';
 import { rest } from '../core/wait';
-import { endLeftLockouts } from './backup/lockout/admit-clients';
 import { refreshTimeSeries } from './nodes/modules';
 import { closeSentinels } from './servers/close-sentinels';
 import { keepTopology, whileReading } from './temporary/keep-topology';
+import { undoLeftChanges } from './temporary-changes/undo-left-changes';
 
 interface Ending {
   readonly severity: Severity;
@@ -90,9 +91,10 @@ export async function runOperation<O extends OperationContext, T>(
       giveUp();
     }
   };
-  const admitClients = async (): Promise<void> => {
-    if (!monitor.store.get(topology.id)?.hasLockout) return;
-    for (const note of await endLeftLockouts(monitor, topology.id)) (operation.onRemark ?? app.notify)(note);
+  const undoOthers = async (started?: readonly string[]): Promise<void> => {
+    if (!monitor.store.get(topology.id)?.temporaryChanges) return;
+    for (const note of await undoLeftChanges(monitor, topology.id, started))
+      (operation.onRemark ?? app.notify)(note);
   };
   const told = async (own: O): Promise<T> => {
     // Other operations only read, or inject a fault.
@@ -100,7 +102,8 @@ export async function runOperation<O extends OperationContext, T>(
     if ((changesNodes || effects?.starts) && !duringPartition)
       assertPossible(monitor.store.get(topology.id) ?? topology, 'change');
     if (startsNodes || effects?.starts) await closeSentinels(monitor, topology.id);
-    await admitClients();
+    await undoOthers();
+    const stopped = (monitor.store.get(topology.id) ?? topology).nodes.filter((node) => !isUp(node));
     const result = await (entry
       ? onTimeline(timeline, topology.id, { what: doing, ...entry }, () => acted(own))
       : acted(own)
@@ -109,8 +112,8 @@ export async function runOperation<O extends OperationContext, T>(
       if (changesNodes && !(error instanceof LockLost)) await refreshTimeSeries(monitor, topology.id);
       throw error;
     });
-    // A node that was paused or down when a restore ended may come back with its lockout.
-    if (changesNodes || entry?.gathers.includes('unpause')) await admitClients();
+    // A node that was paused or down when an earlier operation ended may come back with that one's temporary changes.
+    if (changesNodes || entry?.gathers.includes('unpause')) await undoOthers(stopped.map(({ id }) => id));
     if (changesNodes) await refreshTimeSeries(monitor, topology.id, startsNodes ? own : undefined);
     if (changesNodes || entry?.gathers.includes('unpause')) await closeSentinels(monitor, topology.id);
     return result;

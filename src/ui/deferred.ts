@@ -9,5 +9,5 @@ export { COMMANDS } from './commands';
 export { runPageCall } from './core/panel/page-calls';
 export { decideConflict } from './diagnosis/repair';
 export { undoInterruptedDrills } from './drills/drill';
-export { endLockouts } from './topologies/end-lockouts';
 export { performTask } from './topologies/topology-file-commands';
+export { undoAllLeftChanges } from './topologies/undo-left-changes';

@@ -7,6 +7,7 @@ import { type Engine, requestStream, TimedOut, within } from './engine';
 import { LABEL } from './labels';
 import { readNdjson } from './ndjson';
 import { APPLIED_VOLUME } from './records/applied-records';
+import { CHANGES_VOLUME } from './records/change-notes';
 import { PARTITION_VOLUME } from './records/partition-records';
 import { RESTORE_VOLUME } from './records/restore-records';
 
@@ -92,8 +93,8 @@ function followEvents(
   let since: number | undefined;
   const seen: string[] = [];
   const take = (line: unknown): void => {
-    // A topology's spec or data is being changed, which need not touch any container.
-    if (isNewVolume(line, APPLIED_VOLUME, RESTORE_VOLUME)) handlers.onConnected();
+    // A topology's spec, settings or data is being changed, which need not touch any container.
+    if (isNewVolume(line, APPLIED_VOLUME, RESTORE_VOLUME, CHANGES_VOLUME)) handlers.onConnected();
     if (isAboutVolume(line, PARTITION_VOLUME)) handlers.onConnected();
     if (isNewVolume(line, LEASE_VOLUME)) handlers.onLease?.();
     const read = readEngineEvent(line);

@@ -33,6 +33,8 @@ export const LABEL = {
   containerSettings: `${PREFIX}container-settings`,
   /** On the volume that marks a restore or an import as unfinished (restore-records.ts), as JSON. */
   restoring: `${PREFIX}restoring`,
+  /** On the volume that notes temporary changes (change-notes.ts), as JSON. On the container that mounts it: its name. */
+  changes: `${PREFIX}changes`,
   /** On the volumes that record what was done to take a server down safely (take-down-records.ts), as JSON. */
   takeDown: `${PREFIX}take-down`,
   /** On the volumes that record a partition (partition-records.ts). */

@@ -44,10 +44,18 @@ export function processLabels(): Record<string, string> {
   return scope && started ? { [LABEL.leaseProcess]: `${scope} ${process.pid} ${started}` } : {};
 }
 
+type Labeled = { readonly labels: Readonly<Record<string, string>> };
+
 /** Whether the process that made a volume has certainly ended. False if the volume names no process. */
-export function hasMakerEnded({ labels }: { readonly labels: Readonly<Record<string, string>> }): boolean {
+export const hasMakerEnded = (volume: Labeled): boolean => isMakerGone(volume) === true;
+
+/** Whether that process certainly exists, although it may be suspended. */
+export const isMakerAlive = (volume: Labeled): boolean => isMakerGone(volume) === false;
+
+/** Undefined if this machine cannot tell. */
+function isMakerGone({ labels }: Labeled): boolean | undefined {
   const [, scope, pid, since] = /^(\w+) ([1-9]\d*) (\d+)$/.exec(labels[LABEL.leaseProcess] ?? '') ?? [];
-  if (scope === undefined || scope !== readScope()) return false;
+  if (scope === undefined || scope !== readScope()) return undefined;
   const { state, started } = statusOf(Number(pid));
   if (started !== undefined) return started !== since || state === 'Z';
   // /proc may hide the processes of other users. Signal 0 finds them, and is not delivered.

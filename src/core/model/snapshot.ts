@@ -2,7 +2,7 @@ import type { ExerciseProgress } from './exercise-progress';
 import type { Failure } from './failure';
 import type { WriteCount } from './format';
 import type { NodeEvidence } from './observed/evidence';
-import type { Partition } from './observed/partition';
+import type { Partition, UnhealedPartition } from './observed/partition';
 import type { PodFacts } from './observed/pod-facts';
 import type { UnfinishedChange } from './observed/unfinished-change';
 import type { SlotRange } from './slot-ranges';
@@ -420,14 +420,14 @@ export interface TopologySnapshot {
   /** Set if it was created by a run, and runs will empty or remove it. */
   readonly temporary?: TemporaryState | undefined;
   readonly unfinishedRestore?: UnfinishedRestore | undefined;
-  /** A restore has locked clients out of some of its nodes, whether it is still running or not. */
-  readonly hasLockout?: boolean;
   /**
    * Set if an operation has noted temporary changes (topologies/temporary-changes) and may have ended. `left`: it has,
    * and some of them can be undone now.
    */
   readonly temporaryChanges?: 'noted' | 'left' | undefined;
   readonly partition?: Partition | undefined;
+  /** Set until a partition is healed, even if restarts have ended its cut. */
+  readonly unhealed?: UnhealedPartition | undefined;
   /** Absent if nothing is missing. */
   readonly missing?: MissingParts | undefined;
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */

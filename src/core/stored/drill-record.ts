@@ -1,32 +1,56 @@
-import { DRILL_SETTINGS, STORED_FAULTS } from '../model/observed/drill-report';
-import { DRILL_KEY, type DrillRecord } from '../model/observed/interrupted-drill';
+import type { TemporaryChange } from '../model/observed/change-note';
+import { DRILL_SETTINGS, type DrillSettings, STORED_FAULTS } from '../model/observed/drill-report';
+import {
+  DRILL_KEY,
+  type DrillRecord,
+  NEVER_DUE,
+  type StoredDrill,
+} from '../model/observed/interrupted-drill';
 import { type Guard, isString, listOf, matching, objectWith, oneOf, optional } from '../model/util/guards';
 import { isRecord, parseJson } from '../model/util/json';
+
+/** Up to release 2.0.0, the record also had the node's previous settings. */
+interface RecordWithSettings extends DrillRecord {
+  readonly memory?: { readonly limit: string; readonly policy: string };
+  readonly saving?: { readonly points: string; readonly processes: number };
+  readonly settings?: DrillSettings;
+}
 
 const isRestorable: Guard = (settings) =>
   isRecord(settings) &&
   Object.entries(settings).every(([name, value]) => DRILL_SETTINGS.includes(name) && isString(value));
 
-const isDrillRecord = objectWith<DrillRecord>({
+const isDrillRecord = objectWith<RecordWithSettings>({
   node: isString,
   container: isString,
   neighbors: optional(listOf(isString)),
   fault: oneOf(STORED_FAULTS),
   persistence: optional(oneOf(['none', 'aof', 'rdb'])),
-  settings: optional(isRestorable),
   networks: listOf(objectWith({ name: isString })),
   keys: listOf((key) => isString(key) && key.includes(DRILL_KEY)),
+  processLimit: optional(Number.isSafeInteger),
+  memory: optional(objectWith({ limit: matching(/^\d+$/), policy: matching(/^[\w-]+$/) })),
+  saving: optional(objectWith({ points: matching(/^[\d ]*$/), processes: Number.isSafeInteger })),
+  settings: optional(isRestorable),
 });
 
-const isMemory = objectWith({ limit: matching(/^\d+$/), policy: matching(/^[\w-]+$/) });
-
-const isSaving = objectWith({ points: matching(/^[\d ]*$/), processes: Number.isSafeInteger });
-
-const canBeUndone = ({ fault, memory, saving }: DrillRecord): boolean =>
-  (fault !== 'full' || isMemory(memory)) && (fault !== 'cannotSave' || isSaving(saving));
-
 /** Parses a record. Anyone can write labels, so incomplete or malformed records give undefined rather than an error. */
-export function readDrillRecord(json: string | undefined): DrillRecord | undefined {
+export function readDrillRecord(json: string | undefined): StoredDrill | undefined {
   const value = parseJson(json);
-  return isDrillRecord(value) && canBeUndone(value) ? value : undefined;
+  if (!isDrillRecord(value)) return undefined;
+  const { memory, saving, settings, ...record } = value;
+  const processLimit = record.processLimit ?? saving?.processes;
+  if (record.fault === 'cannotSave' && processLimit === undefined) return undefined;
+  const of = { node: record.node, container: record.container };
+  const changes: TemporaryChange[] = [];
+  if (memory)
+    changes.push(
+      { ...of, kind: 'setting', name: 'maxmemory-policy', before: memory.policy, during: 'noeviction' },
+      { ...of, kind: 'setting', name: 'maxmemory', before: memory.limit, during: '1' },
+    );
+  if (saving)
+    changes.push({ ...of, kind: 'setting', name: 'save', before: saving.points, during: NEVER_DUE });
+  if (settings) changes.push({ ...of, kind: 'restart' });
+  const unnoted = { changes, ...(settings && { saved: { config: settings } }) };
+  return { ...record, processLimit, unnoted };
 }

@@ -8,8 +8,7 @@ import type { Engine } from '../../core/docker/engine';
 import { isNotFound } from '../../core/docker/engine-errors';
 import { copyFile, putFiles, readFile } from '../../core/docker/files/files';
 import { DATA_DIR } from '../../core/model/config/node-paths';
-import { isIdentitySetting, type ServerSettings } from '../../core/model/config/server-settings';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { Failure, warnOf } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import { isBelow } from '../../core/model/observed/evidence';
 import { LockLost, NEVER } from '../../core/model/operation-context';
@@ -17,17 +16,18 @@ import { keysIn } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import { containerOf, findNodeByName } from '../../core/model/topology';
-import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
+import type { Provisioner } from '../../core/monitor/roles';
 import { putBack } from '../../topologies/apply/rolling-restart/put-back';
 import { type Changes, replaceNode } from '../../topologies/apply/rolling-restart/replace-node';
 import type { Remark, Task } from '../../topologies/nodes/node-handle';
 import { readInfo } from '../../topologies/nodes/node-state';
-import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { SERVER_GID, SERVER_UID } from '../../topologies/servers/inspect-image';
 import { waitUntilLoaded } from '../../topologies/servers/temporary-server';
 import { startNodes } from '../../topologies/start-stop/lifecycle';
 import { takeDown } from '../../topologies/start-stop/take-down';
+import { noteRestart } from '../../topologies/temporary-changes/note-changes';
+import { describeProblems, describeRefusals } from '../../topologies/temporary-changes/undo-changes';
 import { type RecreateStep, type SettleStep, volumeNameFor } from './plans/repair-step';
 import { moveSentinelFile } from './plans/sentinels';
 import { nodeOfStep, type StepContext } from './repair-context';
@@ -50,22 +50,22 @@ export async function recreateNode(
   const engine = await monitor.connect();
   const node = nodeOfStep(topology, step);
   const changes = await changesFor(engine, node, step);
-  const settings =
-    node.answer.kind === 'data' ? await readSettings(await monitor.connectionTo(node.id)) : undefined;
+  const noted = node.answer.kind === 'data' ? await noteRestart(monitor, node) : undefined;
+  const keepSettings = async (): Promise<void> => {
+    const results = (await noted?.undo()) ?? [];
+    remarks.push(...results.flatMap(describeRefusals), ...describeProblems(results));
+  };
   const restore = async (newId: string): Promise<void> => {
-    if (!settings) return;
+    if (!noted) return;
     await waitUntilLoaded(monitor, node, newId);
-    remarks.push(...(await keepSettings(monitor, node, settings)));
+    await keepSettings();
   };
   try {
     await replaceNode(task, node, { ...changes, restore }, remarks);
   } catch (error) {
     // The old container may have been started again, which loses the same settings.
-    if (settings && !(error instanceof LockLost))
-      await keepSettings(monitor, node, settings).then(
-        (refused) => remarks.push(...refused),
-        (failed: unknown) => monitor.log.warn(`the settings of ${node.name}: ${errorMessage(failed)}`),
-      );
+    if (error instanceof LockLost) await noted?.abandon();
+    else await keepSettings().catch(warnOf(monitor.log, `the settings of ${node.name}`));
     throw error;
   }
 }
@@ -152,24 +152,6 @@ async function sentinelChanges(engine: Engine, node: NodeSnapshot, path: string)
     },
     fill: (newId, signal) => putFiles(engine, newId, DATA_DIR, [file], { signal }),
   };
-}
-
-/**
- * Gives a restarted server the settings and users that it had only in memory, such as a `masterauth` that an earlier
- * repair could not save.
- * @returns a remark on those that it refuses
- * @throws Failure, NoRoute, NoReply, ServerError
- */
-async function keepSettings(
-  monitor: ServerAccess,
-  node: NodeSnapshot,
-  settings: ServerSettings,
-): Promise<Text[]> {
-  // A new container may have another address, from which its start script has set these.
-  const { refused } = await applySettings(await monitor.connectionTo(node.id), settings, isIdentitySetting);
-  if (refused.length === 0) return [];
-  const list = refused.map(({ name, why }) => `${name} (${why})`).join(', ');
-  return [text('These settings of {0} could not be restored after its restart: {1}.', node.name, list)];
 }
 
 /**

@@ -1,17 +1,16 @@
 import type { ServerSettings } from '../../core/model/config/server-settings';
-import { errorMessage } from '../../core/model/failure';
 import { monitoredName } from '../../core/model/health/node-health';
 import type { NodeRef } from '../../core/model/node-ref';
 import type { DrillSettings } from '../../core/model/observed/drill-report';
 import { DRILL_SETTINGS } from '../../core/model/observed/drill-report';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import type { TopologySnapshot } from '../../core/model/snapshot';
-import { type Text, text } from '../../core/model/text';
+import { text } from '../../core/model/text';
 import { observedRole, topologyStructure } from '../../core/model/topology';
 import type { ServerAccess } from '../../core/monitor/roles';
 import { shardFor } from '../../topologies/failover/plan-failover';
-import { failWith, type Work } from '../../topologies/nodes/node-handle';
-import { applySettings, readSettings } from '../../topologies/nodes/server-settings';
+import { failWith } from '../../topologies/nodes/node-handle';
+import { readSettings } from '../../topologies/nodes/server-settings';
 
 type Named = Pick<NodeRef, 'id' | 'name'>;
 
@@ -60,41 +59,6 @@ export async function settingsToCompare(
   };
 }
 
-/**
- * Gives a restarted server back what it had been told at run time. Its configuration file stays as it is.
- * @returns what it had forgotten, and what could not be set again
- */
-export async function restoreSettings(
-  { monitor, operation: { proveLock } }: Work,
-  { id, name }: Named,
-  before: ServerSettings,
-): Promise<Text[]> {
-  const notRestored = (why: string): Text =>
-    text('{0} may lack settings that it had before the drill: {1}', name, why);
-  try {
-    await proveLock?.();
-    const connection = await monitor.connectionTo(id);
-    // A limit that comes before the policy `noeviction` could evict keys under the policy from the file.
-    const isFirst = (setting: string): boolean =>
-      setting === 'maxmemory-policy' && before.config?.get(setting) === 'noeviction';
-    const first = await applySettings(
-      connection,
-      { ...before, users: undefined },
-      (setting) => !isFirst(setting),
-    );
-    const { changed, refused } = await applySettings(connection, before);
-    const names = [...first.changed, ...changed].join(', ');
-    const forgotten = text(
-      'The restart made {0} lose settings that were only set at run time: {1}. The drill restored them, but after a real failure they would stay lost. Save them with CONFIG REWRITE or ACL SAVE.',
-      name,
-      names,
-    );
-    return [...(names ? [forgotten] : []), ...refused.map((one) => notRestored(`${one.name}: ${one.why}`))];
-  } catch (error) {
-    return [notRestored(errorMessage(error))];
-  }
-}
-
 /** Picks settings from all that a server reported. */
-export const pickSettings = (all: ReadonlyMap<string, string> | undefined): DrillSettings =>
+const pickSettings = (all: ReadonlyMap<string, string> | undefined): DrillSettings =>
   Object.fromEntries([...(all ?? [])].filter(([name]) => DRILL_SETTINGS.includes(name)));

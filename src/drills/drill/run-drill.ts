@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { attachContainer } from '../../core/docker/containers/helper-container';
 import { LABEL } from '../../core/docker/labels';
-import { causedBy, Failure, throwIfCancelled } from '../../core/model/failure';
+import { causedBy, Failure, ignoring, isA, throwIfCancelled } from '../../core/model/failure';
 import { formatDuration, shortContainerId } from '../../core/model/format';
 import { isBeingDemoted, sentinelViews } from '../../core/model/health/node-health';
 import { topologyHealth } from '../../core/model/health/topology-health';
@@ -15,14 +15,20 @@ import { userAction } from '../../core/model/user-actions';
 import type { Provisioner } from '../../core/monitor/roles';
 import { shardFor } from '../../topologies/failover/plan-failover';
 import { explained } from '../../topologies/nodes/node-handle';
+import type { NotedChanges } from '../../topologies/temporary-changes/note-changes';
+import {
+  describeProblems,
+  describeRefusals,
+  type UndoResult,
+} from '../../topologies/temporary-changes/undo-changes';
 import { FaultWitness } from '../faults/fault-witness';
 import { FAULT_KINDS, faultWords } from '../faults/faults';
-import { beginFault, continueFault, endFault, recordOf } from '../faults/inject-fault';
+import { beginFault, continueFault, endFault, noteSettings, recordOf } from '../faults/inject-fault';
 import { DrillClients } from './drill-clients';
 import { EarlyDemotion } from './early-demotion';
 import type { DrillPlan } from './plan-drill';
 import { isSingleServer, planPossibleDrill, TRY_A_FAILOVER } from './prepare-drill';
-import { restoreSettings, settingsOf, settingsToCompare } from './read-drill-settings';
+import { settingsToCompare } from './read-drill-settings';
 import { type Runbook, rehearse } from './runbook';
 import type { RunningDrill } from './running-drills';
 import { type DrilledPrograms, watchDrilledPrograms } from './with-programs/drill-observers';
@@ -82,11 +88,9 @@ export async function drill(
       ? new EarlyDemotion(monitor, work.through.endpoint.traffic, plan.victim)
       : undefined;
   const settings = await settingsToCompare(monitor, topology, plan.written[0] ?? node);
-  // Sentinels save their settings themselves.
-  const forgets = FAULT_KINDS[fault].stopsServer && node.intended !== 'sentinel';
-  const running = forgets ? await settingsOf(monitor, node) : undefined;
   const remarks = [...plan.remarks, ...(isSingleServer(topology) ? [noFailoverTried(topology)] : [])];
-  const record = await recordOf(monitor, node, plan, clients.keys, running);
+  const record = await recordOf(monitor, node, plan, clients.keys);
+  await using noted = await noteSettings(monitor, node, plan);
   // If this window crashes, another one finds the record on the engine and undoes the drill.
   const held = await attachContainer(engine, {
     image: containerOf(node).image,
@@ -96,10 +100,7 @@ export async function drill(
   // Events of the engine and the sentinels are only collected for topologies that are being watched.
   const watcher = `drill:${topologyId}`;
   monitor.attention(watcher, topologyId);
-  const drilled: Drilled = { monitor, topology, plan, record, clients, programs, witness, work };
-  const restore = async (): Promise<void> => {
-    if (running) remarks.push(...(await restoreSettings({ monitor, operation: work }, node, running)));
-  };
+  const drilled: Drilled = { monitor, topology, noted, plan, record, clients, programs, witness, work };
   const positions = setInterval(() => work.show?.({ programs: programs.positions() }), POSITIONS_MS);
   let isBroken = false;
   try {
@@ -110,8 +111,8 @@ export async function drill(
     await clients.begin(work.signal);
     await work.programStarted;
     await Promise.all([programs.seeWorking(work.signal), demotion?.prepare(topology)]);
-    const { at, from, lastedMs, events, haveMoved, earlyEnd, script } =
-      await breakNode(drilled).finally(restore);
+    const { at, from, lastedMs, events, haveMoved, earlyEnd, script, restored } = await breakNode(drilled);
+    remarks.push(...restored.flatMap(describeForgotten), ...describeProblems(restored));
     if (earlyEnd) remarks.push(earlyEnd);
     work.show?.({ stage: 'recovery' });
     work.step(text('Waiting for {0} to recover', topology.name));
@@ -161,6 +162,7 @@ interface Drilled {
   readonly monitor: Provisioner;
   /** As it was before the fault. */
   readonly topology: TopologySnapshot;
+  readonly noted: NotedChanges;
   readonly plan: DrillPlan;
   readonly record: DrillRecord;
   readonly clients: DrillClients;
@@ -180,6 +182,7 @@ async function isReplaced({ monitor, topology: before, plan }: Drilled): Promise
 async function breakNode(drilled: Drilled) {
   const { monitor, record, plan, clients, programs, witness, work } = drilled;
   const { begin, end } = faultWords(plan);
+  const { endsByItself, keepsServing } = FAULT_KINDS[plan.fault];
   await programs.beforeFault();
   const at = Date.now();
   const from = performance.now();
@@ -188,7 +191,7 @@ async function breakNode(drilled: Drilled) {
     const afterMs = Math.round(performance.now() - from);
     events.push(...remarks.map((what) => ({ afterMs, what })));
   };
-  const { endsByItself, keepsServing } = FAULT_KINDS[plan.fault];
+  let restored: UndoResult[] = [];
   let haveMoved = false;
   let earlyEnd: Text | undefined;
   let script: ScriptRun | undefined;
@@ -243,39 +246,67 @@ async function breakNode(drilled: Drilled) {
     isEnding = true;
     programs.beforeUndoing();
     if (end) work.step(end(plan.victim.name));
-    add(
-      await endFault({ monitor, operation: work }, record).catch((error: unknown) => {
-        throw stillBroken(plan.victim.name, record, error);
-      }),
-    );
+    const ended = await restoreNode(drilled);
+    add(ended.remarks);
+    restored = ended.restored;
   }
-  return { at, from, lastedMs: Math.round(performance.now() - from), events, haveMoved, earlyEnd, script };
+  return {
+    at,
+    from,
+    lastedMs: Math.round(performance.now() - from),
+    events,
+    haveMoved,
+    earlyEnd,
+    script,
+    restored,
+  };
+}
+
+/** Ends the fault, and gives the node its settings back. @throws StillBroken */
+async function restoreNode({ monitor, record, noted, plan, work }: Drilled): Promise<{
+  readonly remarks: readonly Text[];
+  readonly restored: UndoResult[];
+}> {
+  const { name } = plan.victim;
+  try {
+    const [setBack] = FAULT_KINDS[record.fault].settings ? await noted.undo() : [];
+    const remarks = await endFault({ monitor, operation: work }, record);
+    const [problem] = describeProblems(setBack ? [setBack] : []);
+    if (problem) throw new StillBroken(stillBroken(name), { next: problem, remedies: ['showLog'] });
+    // If this process stood still, the node may be another operation's by now, which then restores its settings.
+    const hasLock = await Promise.resolve(work.proveLock?.()).then(() => true, ignoring(isA(Failure)));
+    if (!hasLock) await noted.abandon();
+    return { remarks, restored: await noted.undo() };
+  } catch (error) {
+    await noted.abandon();
+    if (error instanceof StillBroken) throw error;
+    const next = howToRestore(record);
+    throw new StillBroken(stillBroken(name), { ...causedBy(error), next, remedies: ['showLog'] });
+  }
+}
+
+function describeForgotten(result: UndoResult): Text[] {
+  const names = result.restart?.restored.join(', ');
+  const forgotten = text(
+    'The restart made {0} lose settings that were only set at run time: {1}. The drill restored them, but after a real failure they would stay lost. Save them with CONFIG REWRITE or ACL SAVE.',
+    result.node.name,
+    names ?? '',
+  );
+  return [...(names ? [forgotten] : []), ...describeRefusals(result)];
 }
 
 class StillBroken extends Failure {}
 
-const stillBroken = (node: string, record: DrillRecord, cause: unknown): Failure =>
-  new StillBroken(text('{0} is still broken: the drill could not restore it', node), {
-    ...causedBy(cause),
-    next: howToRestore(record),
-    remedies: ['showLog'],
-  });
+const stillBroken = (node: string): Text => text('{0} is still broken: the drill could not restore it', node);
 
 /** What the user can do if the drill cannot undo its fault. */
-function howToRestore({ fault, memory, saving, container }: DrillRecord): Text {
+function howToRestore({ fault, processLimit, container }: DrillRecord): Text {
   const { howToEnd } = FAULT_KINDS[fault];
   if (howToEnd) return howToEnd;
-  if (memory)
+  if (processLimit !== undefined)
     return text(
-      'Run CONFIG SET maxmemory {0}, then CONFIG SET maxmemory-policy {1}.',
-      memory.limit,
-      memory.policy,
-    );
-  if (saving)
-    return text(
-      'Run {0}, then CONFIG SET save "{1}", then BGSAVE.',
-      `docker update --pids-limit ${saving.processes} ${shortContainerId(container)}`,
-      saving.points,
+      'Run {0}, then BGSAVE.',
+      `docker update --pids-limit ${processLimit} ${shortContainerId(container)}`,
     );
   return text(
     'Use {0} or {1}, or reconnect its container to its network.',

@@ -8,14 +8,16 @@ import type { NodeSnapshot } from '../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../core/model/text';
 import type { Provisioner } from '../../core/monitor/roles';
 import { drillsOf } from '../../topologies/find-topologies';
-import { explained, type Remark, type Work } from '../../topologies/nodes/node-handle';
+import { explained, type Remark, type Task, type Work } from '../../topologies/nodes/node-handle';
 import { NotYet, waitUntil } from '../../topologies/nodes/wait';
 import { runHeal } from '../../topologies/partition/run-heal';
 import { runOperation } from '../../topologies/run-operation';
 import { reconnectNode, startNodes, unpauseNodes } from '../../topologies/start-stop/lifecycle';
+import { describeProblems, undoChanges } from '../../topologies/temporary-changes/undo-changes';
+import { describeLeftSettings, undoLeftChanges } from '../../topologies/temporary-changes/undo-left-changes';
+import { FAULT_KINDS } from '../faults/faults';
 import { endFault } from '../faults/inject-fault';
 import { ClientConnections, removeKeys } from './drill-client';
-import { restoreSettings } from './read-drill-settings';
 
 /** Clusters and sentinels that have lost a master need this long to agree on a new one. In ms. */
 const MASTER_MS = 60_000;
@@ -36,21 +38,15 @@ export async function undoDrill(
   const { node, topology } = monitor.store.findNode(drill.node) ?? {};
   const remarks: Text[] = [];
   // Whoever removed or recreated the container has undone the fault.
-  if (node?.container?.id === drill.container && drill.fault !== 'none') {
+  if (topology && node?.container?.id === drill.container && drill.fault !== 'none') {
     const doing = text('Restoring {0} after an interrupted failure drill', node.name);
     operation.step(doing);
-    // A partition may have lasted long, so what programs wrote to a replaced master is backed up.
-    const restoring =
-      topology && drill.fault === 'partition'
-        ? runHeal(monitor, topology.id, operation).then(({ remarks }) => remarks)
-        : restoreNode(work, drill, node).then((all) => all.map(({ what }) => what));
-    const said = await restoring.catch((error: unknown) => {
+    try {
+      remarks.push(...(await restoreWithSettings({ ...work, topology }, drill, node)));
+    } catch (error) {
       record.abandon();
       throw explained(doing, error);
-    });
-    remarks.push(...said);
-    const config = drill.settings && new Map(Object.entries(drill.settings));
-    if (config) remarks.push(...(await restoreSettings(work, node, { config, users: undefined })));
+    }
   }
   try {
     return {
@@ -61,6 +57,36 @@ export async function undoDrill(
     await record.release();
     await monitor.relistAfterwards();
   }
+}
+
+async function restoreWithSettings(
+  task: Task<Provisioner>,
+  drill: InterruptedDrill,
+  node: NodeSnapshot,
+): Promise<Text[]> {
+  const { monitor, topology, operation } = task;
+  const { changes = [], saved } = drill.unnoted ?? {};
+  const undoSettings = async (started: readonly string[]): Promise<Text[]> => {
+    const results = await undoChanges(monitor, changes, 0, { isLeft: true, saved, started });
+    const problems = describeProblems(results);
+    const said = [
+      ...describeLeftSettings(results),
+      ...problems,
+      ...(await undoLeftChanges(monitor, topology.id, started)),
+    ];
+    const areLeft = problems.length > 0 || monitor.store.get(topology.id)?.temporaryChanges === 'left';
+    // These settings are the fault itself.
+    const why = areLeft && FAULT_KINDS[drill.fault].settings && joinTexts(said, ' ');
+    if (why) throw new Failure(why);
+    return said;
+  };
+  const before = FAULT_KINDS[drill.fault].settings ? await undoSettings([]) : [];
+  // A partition may have lasted long, so what programs wrote to a replaced master is backed up.
+  const remarks =
+    drill.fault === 'partition'
+      ? (await runHeal(monitor, topology.id, operation)).remarks
+      : (await restoreNode(task, drill, node)).map(({ what }) => what);
+  return [...before, ...remarks, ...(await undoSettings(isUp(node) ? [] : [node.id]))];
 }
 
 /** Nobody watches this drill any longer, so a replaced master is not left to accept writes and discard them. */

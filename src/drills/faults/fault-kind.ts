@@ -1,7 +1,8 @@
 import { isLoopback } from '../../core/model/addresses/addresses';
 import { capabilities } from '../../core/model/capabilities';
+import type { TemporaryValues } from '../../core/model/observed/change-note';
 import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
-import type { MemorySettings, Remembered, SaveSettings } from '../../core/model/observed/interrupted-drill';
+import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import type { Persistence, Shape } from '../../core/model/spec';
 import { type Text, type TextArg, text } from '../../core/model/text';
@@ -44,17 +45,17 @@ export interface FaultKind {
   /** What restores service, if that differs from `usual`, which holds for a node that is gone. */
   recovery?(node: NodeSnapshot, usual: ExpectedRecovery, shape: Shape): ExpectedRecovery | undefined;
 
-  /** The field of the drill's record without which it cannot be undone, and how that is read beforehand. */
-  readonly remembers?:
-    | { readonly field: 'memory'; read(victim: Victim): Promise<MemorySettings> }
-    | { readonly field: 'saving'; read(victim: Victim): Promise<SaveSettings> };
-  begin?(victim: Victim, before: Remembered, beginning: Beginning): Promise<void>;
+  /** The settings that the node has while the fault lasts. They are set before `begin`, and set back before `end`. */
+  readonly settings?: TemporaryValues;
+  /** Whether it limits the processes of the container, so that the record needs the previous limit. */
+  readonly limitsProcesses?: true;
+  begin?(victim: Victim, record: DrillRecord, beginning: Beginning): Promise<void>;
   /** True if the servers show its effect; otherwise what they show instead. */
   shows(probe: Probe): Promise<true | string>;
   /** Waits for a moment, and does what keeps it going. The times are those since it began, at the last call and now. */
   keepUp?(victim: Victim, beforeMs: number, lastedMs: number): Promise<void>;
   /** Also called by another process, and for a fault that has already ended or never fully began. */
-  end?(victim: Victim, before: Remembered): Promise<void>;
+  end?(victim: Victim, record: DrillRecord): Promise<void>;
 }
 
 /** What only the process that begins a fault has. */
@@ -102,21 +103,18 @@ export interface Victim {
   partition(): Promise<void>;
   /** Leaves the rest to the servers: a replaced master discards its writes. */
   heal(): Promise<void>;
-  setting(directive: string): Promise<string>;
-  /** In the order given. */
-  configure(...settings: readonly (readonly [directive: string, value: string])[]): Promise<void>;
+  configure(settings: TemporaryValues): Promise<void>;
   /** Resolves when a script that does nothing has begun. */
   startScript(forMs: number, onKilled: () => void): Promise<void>;
   /** Resolves when it has ended. */
   runScript(forMs: number): Promise<void>;
   endScript(): Promise<void>;
-  /** How many processes its container may have; -1: any number. */
-  processLimit(): Promise<number>;
+  /** Sets how many processes its container may have; -1: any number. */
   limitProcesses(limit: number): Promise<void>;
   /** Starts a snapshot while the server cannot fork, and then sets the process limit. */
   failSnapshot(limitAfter: number): Promise<void>;
   /** Waits until a snapshot has succeeded. */
-  saveSnapshot(options: { readonly keepsFile: boolean }): Promise<void>;
+  saveSnapshot(): Promise<void>;
   /** Throws if this process stood still, and another may have undone the drill. */
   proveLock(): Promise<void>;
   wait(): Promise<void>;

@@ -1,16 +1,21 @@
 // Runs the steps of a fault, which its `FaultKind` describes.
 
+import { processLimit } from '../../core/docker/containers/containers';
 import { attachedNetworks } from '../../core/docker/networks/networks';
-import type { ServerSettings } from '../../core/model/config/server-settings';
 import type { DrillRecord } from '../../core/model/observed/interrupted-drill';
-import { NEVER } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { Text } from '../../core/model/text';
+import { type Text, text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
 import type { Provisioner } from '../../core/monitor/roles';
-import type { Work } from '../../topologies/nodes/node-handle';
+import { failWith, type Work } from '../../topologies/nodes/node-handle';
+import {
+  type NotedChanges,
+  noteChanges,
+  noteRestart,
+  planSettings,
+} from '../../topologies/temporary-changes/note-changes';
 import type { DrillPlan } from '../drill/plan-drill';
-import { pickSettings } from '../drill/read-drill-settings';
+import { failBeforeFault } from '../drill/read-drill-settings';
 import { disconnects, FAULT_KINDS } from './faults';
 import { victimOf } from './victim';
 
@@ -20,7 +25,6 @@ export async function recordOf(
   target: NodeSnapshot,
   { fault, persistence, neighbors, pausesInstead }: DrillPlan,
   keys: readonly string[],
-  running: ServerSettings | undefined,
 ): Promise<DrillRecord> {
   const node = target.id;
   const container = containerOf(target).id;
@@ -29,12 +33,31 @@ export async function recordOf(
       ? [...(await attachedNetworks(await monitor.connect(), container))]
       : [];
   const networks = attached.map(([name, endpoint]) => ({ name, ...endpoint }));
-  const settings = running && pickSettings(running.config);
-  const record = { node, container, neighbors, fault, persistence, networks, keys, pausesInstead, settings };
-  const { remembers } = FAULT_KINDS[fault];
-  if (!remembers) return record;
-  const victim = victimOf({ monitor, operation: { signal: NEVER, step: () => {} } }, record);
-  return { ...record, [remembers.field]: await remembers.read(victim) };
+  const record = { node, container, neighbors, fault, persistence, networks, keys, pausesInstead };
+  if (!FAULT_KINDS[fault].limitsProcesses) return record;
+  return { ...record, processLimit: await processLimit(await monitor.connect(), container) };
+}
+
+/** Notes the settings that a fault will change, or make its node forget. @throws Failure */
+export async function noteSettings(
+  monitor: Provisioner,
+  target: NodeSnapshot,
+  { fault }: DrillPlan,
+): Promise<NotedChanges> {
+  const { stopsServer, settings = {} } = FAULT_KINDS[fault];
+  // Sentinels save their settings themselves.
+  if (stopsServer && target.intended !== 'sentinel')
+    return noteRestart(monitor, target).catch(failBeforeFault(target.name));
+  const server = { name: target.name, connection: await monitor.connectionTo(target.id) };
+  // A value that the server does not report could not be set back.
+  for (const name of Object.keys(settings))
+    await server.connection
+      .run(['CONFIG', 'GET', name])
+      .catch(failWith(text('The setting {0} of {1} could not be read', name, target.name)));
+  return noteChanges(
+    monitor,
+    await planSettings(target, server, settings).catch(failBeforeFault(target.name)),
+  );
 }
 
 /**
@@ -51,6 +74,8 @@ export async function beginFault(
   const remarks: Text[] = [];
   const endedEarly = (remark: (node: string) => Text): void => onEndedEarly?.(remark(plan.victim.name));
   const victim = victimOf(work, record, remarks);
+  const { settings } = FAULT_KINDS[record.fault];
+  if (settings) await victim.configure(settings);
   await FAULT_KINDS[record.fault].begin?.(victim, record, { atMostMs: plan.atMostMs, endedEarly });
   return remarks;
 }

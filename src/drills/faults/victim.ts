@@ -3,7 +3,6 @@ import {
   killContainer,
   limitProcesses,
   pauseContainer,
-  processLimit,
   unpauseContainer,
 } from '../../core/docker/containers/containers';
 import { startServer } from '../../core/docker/containers/start-server';
@@ -21,7 +20,7 @@ import {
   tidy,
   trySaving,
 } from '../../topologies/backup/snapshots/consistent-save';
-import { explained, type Work } from '../../topologies/nodes/node-handle';
+import type { Work } from '../../topologies/nodes/node-handle';
 import { settleAll } from '../../topologies/nodes/wait';
 import { cutOff, reconnect } from '../../topologies/partition/cut';
 import { planPartition } from '../../topologies/partition/plan-partition';
@@ -92,22 +91,13 @@ export function victimOf(work: Work<Provisioner>, record: DrillRecord, remarks: 
       await cutOff(work, planPartition(await monitor.query(existing(topology).id), [id]));
     },
     heal: () => reconnect(monitor, existing(topology).id, operation),
-    async setting(directive) {
-      try {
-        const reply = await (await monitor.connectionTo(id)).run(['CONFIG', 'GET', directive]);
-        return Array.isArray(reply) ? String(reply[1]) : '';
-      } catch (error) {
-        throw explained(text('The setting {0} of {1} could not be read', directive, name), error);
-      }
-    },
-    async configure(...settings) {
+    async configure(settings) {
       const connection = await monitor.connectionTo(id);
-      for (const setting of settings) await connection.run(['CONFIG', 'SET', ...setting]);
+      for (const setting of Object.entries(settings)) await connection.run(['CONFIG', 'SET', ...setting]);
     },
     startScript: (forMs, onKilled) => startScript(monitor, { id, name }, forMs, onKilled),
     runScript: (forMs) => runScript(monitor, { id, name }, forMs),
     endScript: () => endScript(monitor, id),
-    processLimit: async () => processLimit(await monitor.connect(), container),
     limitProcesses: limit,
     async failSnapshot(limitAfter) {
       const master = await server();
@@ -124,9 +114,10 @@ export function victimOf(work: Work<Provisioner>, record: DrillRecord, remarks: 
           why: 'the engine did not limit the number of processes in its container',
         });
     },
-    async saveSnapshot({ keepsFile }) {
+    async saveSnapshot() {
       const master = await server();
-      if ((await saveAgain(master)) && !keepsFile)
+      // A server without save points has an append-only file, and no use for the snapshot.
+      if (await saveAgain(master))
         await tidy(await monitor.connect(), container, master, await dumpFileOf(master), monitor.log);
     },
     proveLock: async () => operation.proveLock?.(),

@@ -2,6 +2,7 @@
 
 import { formatDuration } from '../../core/model/format';
 import type { ExpectedRecovery } from '../../core/model/observed/drill-report';
+import { NEVER_DUE } from '../../core/model/observed/interrupted-drill';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { text } from '../../core/model/text';
 import { type FaultKind, needsMaster, needsSecondCopy, onBuiltInEngine } from './fault-kind';
@@ -33,30 +34,15 @@ export const full: FaultKind = {
   // A replica takes what its master sends, whatever its own limit.
   whyNot: needsMaster,
   recovery: writesFail,
-  remembers: {
-    field: 'memory',
-    read: async (victim) => ({
-      limit: await victim.setting('maxmemory'),
-      policy: await victim.setting('maxmemory-policy'),
-    }),
-  },
   // In this order: with a policy that evicts, a limit of one byte would delete the user's data.
-  begin: (victim) => victim.configure(['maxmemory-policy', 'noeviction'], ['maxmemory', '1']),
+  settings: { 'maxmemory-policy': 'noeviction', maxmemory: '1' },
   async shows(probe) {
     const info = await probe.info('memory');
     const limit = Number(info.get('maxmemory'));
     const used = Number(info.get('used_memory'));
     return (limit > 0 && used > limit) || `maxmemory is ${limit}`;
   },
-  async end(victim, { memory }) {
-    // In this order, for the same reason.
-    if (memory && !victim.hasStopped)
-      await victim.configure(['maxmemory', memory.limit], ['maxmemory-policy', memory.policy]);
-  },
 };
-
-/** Save points that are never due. Without any, a server accepts writes even if it could not save its data. */
-const NEVER_DUE = '1000000000 1';
 
 /** A snapshot fails, as on a full disk but without touching any file. A master then refuses writes until one succeeds. */
 export const cannotSave: FaultKind = {
@@ -93,28 +79,15 @@ export const cannotSave: FaultKind = {
     );
     return { ...usual, expect };
   },
-  remembers: {
-    field: 'saving',
-    read: async (victim) => ({
-      points: await victim.setting('save'),
-      processes: await victim.processLimit(),
-    }),
-  },
-  async begin(victim, { saving }) {
-    if (!saving) return;
-    await victim.configure(['save', NEVER_DUE]);
-    await victim.failSnapshot(saving.processes);
-  },
+  settings: { save: NEVER_DUE },
+  limitsProcesses: true,
+  begin: (victim, { processLimit = -1 }) => victim.failSnapshot(processLimit),
   async shows(probe) {
     const status = (await probe.info('persistence')).get('rdb_last_bgsave_status');
     return status === 'err' || `rdb_last_bgsave_status is ${status}`;
   },
-  async end(victim, { saving }) {
-    if (!saving) return;
-    await victim.limitProcesses(saving.processes);
-    if (victim.hasStopped) return;
-    await victim.configure(['save', saving.points]);
-    // A server without save points has an append-only file, and no use for a snapshot.
-    await victim.saveSnapshot({ keepsFile: saving.points !== '' });
+  async end(victim, { processLimit = -1 }) {
+    await victim.limitProcesses(processLimit);
+    if (!victim.hasStopped) await victim.saveSnapshot();
   },
 };

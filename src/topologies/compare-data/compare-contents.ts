@@ -4,8 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { clusterOf } from '../../core/model/cluster-facts';
 import { hasSearchModule, hasUnknownModule } from '../../core/model/parse/beside-keys';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { NodeControl } from '../../core/monitor/roles';
 import { ownConnection } from '../nodes/node-handle';
+import { changeSettings } from '../temporary-changes/note-changes';
 import { indexesOf, type Libraries, librariesOf } from './beside-keys';
 import { comparerOf } from './compare-keys';
 import { infoOf, type Server, scanKeys } from './keyspace';
@@ -91,20 +92,14 @@ export async function countOwnKeys(
 
 /** A node whose cluster is down allows reads only for as long as this takes. */
 export async function reading<T>(
-  monitor: ServerAccess,
+  monitor: NodeControl,
   node: NodeSnapshot,
   read: (server: Server) => Promise<T>,
 ): Promise<T> {
   using connection = ownConnection(monitor, node);
   const cluster = clusterOf(node);
-  const setting = 'cluster-allow-reads-when-down';
   if (cluster) await connection.run(['READONLY']);
-  const refusesReads =
-    cluster?.state === 'fail' && String(await connection.run(['CONFIG', 'GET', setting])) === `${setting},no`;
-  if (refusesReads) await connection.run(['CONFIG', 'SET', setting, 'yes']);
-  try {
-    return await read({ name: node.name, connection });
-  } finally {
-    if (refusesReads) await connection.run(['CONFIG', 'SET', setting, 'no']);
-  }
+  const down = cluster?.state === 'fail' ? [node] : [];
+  await using _ = await changeSettings(monitor, down, { 'cluster-allow-reads-when-down': 'yes' });
+  return await read({ name: node.name, connection });
 }

@@ -5,9 +5,8 @@ import { parseInfo } from '../../core/model/parse/info';
 import { type Text, text } from '../../core/model/text';
 import { poll, rest } from '../../core/wait';
 import type { FailoverNode } from '../nodes/node-handle';
-import { pauseWrites, type WritePause } from '../nodes/pause-writes';
+import { type Pausing, pauseWrites, type WritePause } from '../nodes/pause-writes';
 import { positionIn } from '../start-stop/master-data';
-import type { PauseMethod } from './failover-plan';
 
 /**
  * Waits until a replica has applied its master's replication stream up to an offset. Never throws.
@@ -83,7 +82,7 @@ const PAUSE_BETWEEN_MS = 250;
 export async function pauseUntilSynced(
   master: FailoverNode,
   replica: FailoverNode,
-  how: PauseMethod,
+  how: Pausing,
   withinMs: number,
   signal: AbortSignal,
   log: Log,

@@ -140,20 +140,14 @@ export type RedisCommand = readonly string[];
  */
 export const WRITE_PAUSE_MS = 2000;
 
-/** More replicas than any master has, so every write is refused. */
-const OUT_OF_REACH = '1000';
+/** A master refuses writes without this many replicas, which is more than any has. A lag of 0 s would disable the rule. */
+export const REFUSING_WRITES = { 'min-replicas-max-lag': '10', 'min-replicas-to-write': '1000' } as const;
 
 /** Holds writes on a master. @param ms after which a pause expires by itself */
 export function pauseCommands(how: PauseMethod, ms = WRITE_PAUSE_MS): RedisCommand[] {
   if (how === 'pause') return [['CLIENT', 'PAUSE', String(ms), 'WRITE']];
-  return how === 'refuse' ? refuseCommands(OUT_OF_REACH, '10') : [];
+  return how === 'refuse' ? Object.entries(REFUSING_WRITES).map((one) => ['CONFIG', 'SET', ...one]) : [];
 }
-
-/** Sets when a master refuses writes for lack of replicas. A lag of 0 s would disable the rule. */
-export const refuseCommands = (replicas: string, lagSeconds: string): RedisCommand[] => [
-  ['CONFIG', 'SET', 'min-replicas-max-lag', lagSeconds],
-  ['CONFIG', 'SET', 'min-replicas-to-write', replicas],
-];
 
 export const RELEASE: RedisCommand = ['CLIENT', 'UNPAUSE'];
 

@@ -7,6 +7,7 @@ import { votingMasters } from '../../core/model/topology';
 import type { NodeControl } from '../../core/monitor/roles';
 import { awaitLoading } from '../nodes/await-loading';
 import { connectNodes, failWith, retryable, type Task } from '../nodes/node-handle';
+import { pausingOf } from '../nodes/pause-writes';
 import { checkReadiness, readConsequences } from './check-readiness';
 import { failOverCluster } from './cluster-failover';
 import { type FailoverOutcome, nodeByRef, nodeRef, type SwitchPlan } from './failover-plan';
@@ -79,6 +80,7 @@ export async function execute(
   let isPromoted = false;
   const context: FailoverContext = {
     plan,
+    pausing: pausingOf(monitor, plan.master.id, plan.pauseMethod),
     ...roles,
     isWritable: readiness.isWritable,
     steps,

@@ -10,7 +10,7 @@ import { NoRoute } from '../../core/redis/dial';
 import { isLoading, NoReply, ServerError } from '../../core/redis/reply';
 import { poll, retry } from '../../core/wait';
 import { type FailoverNode, roleOf } from '../nodes/node-handle';
-import type { WritePause } from '../nodes/pause-writes';
+import type { Pausing, WritePause } from '../nodes/pause-writes';
 import { checkEach, type Patience, proveLinks, proveWrite } from '../verify/checks';
 import { pauseUntilSynced, stillMaster } from './catch-up';
 import {
@@ -42,6 +42,7 @@ export interface FailoverOptions {
 
 export interface FailoverContext extends FailoverOptions {
   readonly plan: SwitchPlan;
+  readonly pausing: Pausing;
   readonly master: FailoverNode;
   readonly to: FailoverNode;
   readonly others: readonly FailoverNode[];
@@ -74,7 +75,7 @@ export async function switchRoles(
   prepare?: () => Promise<() => Promise<void>>,
 ): Promise<{ heldMs: number; lostBytes: number }> {
   const { plan, master, to, others, steps, signal, keepClients } = context;
-  const pause = await pauseUntilSynced(master, to, plan.pauseMethod, equalWithinMs, signal, steps.log);
+  const pause = await pauseUntilSynced(master, to, context.pausing, equalWithinMs, signal, steps.log);
   let released: number;
   let following: Promise<PromiseSettledResult<void>[]> | undefined;
   try {

@@ -1,16 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure } from '../../core/model/failure';
+import { errorMessage, existing, Failure } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { parseInfo } from '../../core/model/parse/info';
 import { text } from '../../core/model/text';
+import type { NodeControl } from '../../core/monitor/roles';
 import { ServerError } from '../../core/redis/reply';
 import {
   type PauseMethod,
   pauseCommands,
+  REFUSING_WRITES,
   RELEASE,
-  refuseCommands,
   WRITE_PAUSE_MS,
 } from '../failover/failover-plan';
+import { changeSettings } from '../temporary-changes/note-changes';
 import type { FailoverNode } from './node-handle';
 
 /** Resuming writes must not fail, so it is tried this often, at this interval. */
@@ -36,6 +38,14 @@ export interface WritePause {
 
 type PausedMaster = Pick<FailoverNode, 'name' | 'connection'>;
 
+/** How to hold a master's writes: with CLIENT PAUSE, or with a function that makes it refuse them for a while. */
+export type Pausing = Exclude<PauseMethod, 'refuse'> | (() => Promise<AsyncDisposable>);
+
+export function pausingOf(monitor: NodeControl, nodeId: string, how: PauseMethod): Pausing {
+  if (how !== 'refuse') return how;
+  return () => changeSettings(monitor, [existing(monitor.store.findNode(nodeId)).node], REFUSING_WRITES);
+}
+
 /**
  * Pauses writes on a master.
  * @param ms when the pause expires by itself
@@ -43,16 +53,16 @@ type PausedMaster = Pick<FailoverNode, 'name' | 'connection'>;
  */
 export async function pauseWrites(
   master: PausedMaster,
-  how: PauseMethod,
+  how: Pausing,
   log: Log,
   ms: number = WRITE_PAUSE_MS,
   replyMs = 500,
 ): Promise<WritePause> {
-  const undo = how === 'refuse' ? await presentRule(master) : [RELEASE];
+  const refusal = typeof how === 'function' ? await how() : undefined;
   const since = performance.now();
-  const release = () => surely(master, undo, log);
+  const release = async (): Promise<void> => (refusal ? refusal[Symbol.asyncDispose]() : resume(master, log));
   try {
-    const commands = [...pauseCommands(how, ms), ['INFO', 'replication']];
+    const commands = [...(how === 'pause' ? pauseCommands(how, ms) : []), ['INFO', 'replication']];
     const replies = await master.connection.runAll(commands, replyMs);
     const info = parseInfo(String(replies.at(-1)));
     // The snapshot behind the plan may be a second old.
@@ -70,23 +80,10 @@ export async function pauseWrites(
   }
 }
 
-/** The commands that restore the current `min-replicas-*` settings. */
-async function presentRule(master: PausedMaster): Promise<ReturnType<typeof refuseCommands>> {
-  const value = async (name: string) => {
-    const reply = await master.connection.run(['CONFIG', 'GET', name]);
-    return Array.isArray(reply) ? String(reply[1] ?? '0') : '0';
-  };
-  return refuseCommands(await value('min-replicas-to-write'), await value('min-replicas-max-lag'));
-}
-
-async function surely(
-  master: PausedMaster,
-  commands: readonly (readonly string[])[],
-  log: Log,
-): Promise<void> {
+async function resume(master: PausedMaster, log: Log): Promise<void> {
   for (let i = 0; i < RELEASE_TRIES; i++) {
     try {
-      const replies = await master.connection.batch(commands, 500);
+      const replies = await master.connection.batch([RELEASE], 500);
       for (const reply of replies)
         if (reply instanceof ServerError) log.warn(`${master.name}: ${reply.message}`);
       return;

@@ -185,11 +185,11 @@ async function guarded<T>(guard: HandoverGuard, ask: () => Promise<T>): Promise<
 async function start(
   job: AtomicJob,
   parts: readonly CountedMove[],
-  { counter, control, nodes, holdRecords }: MigrationContext,
+  { monitor, counter, control, nodes, holdRecords }: MigrationContext,
   rejecting: () => Promise<MigrationNode | undefined>,
 ): Promise<readonly JobState[]> {
   const source = nodes.of(parts[0]?.from ?? '');
-  const guard = new HandoverGuard(nodes, parts, holdRecords, (remark) => counter.remark(remark));
+  const guard = new HandoverGuard(monitor, nodes, parts, holdRecords, (remark) => counter.remark(remark));
   let told = false;
   const done = new Set<CountedMove>();
   for (const part of parts) counter.begin(part.from, part.to, slotsOf(part));

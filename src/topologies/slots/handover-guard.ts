@@ -1,14 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, Failure, ignoring, isA } from '../../core/model/failure';
+import { errorMessage, Failure, ignoring, isA, warnOf } from '../../core/model/failure';
+import type { SettingChange } from '../../core/model/observed/change-note';
 import { parseClusterNodes } from '../../core/model/parse/cluster-nodes';
 import { fieldsOf } from '../../core/model/parse/sentinel';
 import { type SlotJob, slotJobs } from '../../core/model/parse/slot-jobs';
 import { type Text, text } from '../../core/model/text';
+import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { NoRoute } from '../../core/redis/dial';
 import { NoReply, ServerError } from '../../core/redis/reply';
 import { explained, failWith } from '../nodes/node-handle';
 import type { HoldRecords } from '../start-stop/holds';
+import { NO_CHANGES, noteChanges } from '../temporary-changes/note-changes';
 import type { CountedMove } from './count-keys';
 import { type MigrationNode, type MigrationNodes, ownsAny } from './migration-node';
 import { migrationTasks } from './plans/migration-method';
@@ -73,6 +76,7 @@ export class HandoverGuard {
 
   /** @param parts all from one source */
   constructor(
+    private readonly monitor: NodeControl,
     private readonly nodes: MigrationNodes,
     private readonly parts: readonly CountedMove[],
     private readonly records: HoldRecords,
@@ -104,7 +108,7 @@ export class HandoverGuard {
   async interrupt(act: () => Promise<readonly SlotJob[]>): Promise<void> {
     const held: HeldReplica[] = [];
     try {
-      await withHandoverPaused(this.#source, async (isUnbroken) => {
+      await withHandoverPaused(this.monitor, this.#source, async (isUnbroken) => {
         const begun = (await act()).filter(({ isHandingOver }) => isHandingOver);
         if (begun.length === 0) return;
         this.holds++;
@@ -170,10 +174,11 @@ export class HandoverGuard {
     for (const node of this.nodes.replicasOf(target.id)) {
       try {
         const setting = fieldsOf(await node.control.run(['CONFIG', 'GET', NO_FAILOVER], STALLED_MS * 2));
-        if (setting?.get(NO_FAILOVER) !== 'no') continue;
-        held.push({ node, target });
+        const usual = setting?.get(NO_FAILOVER);
+        if (usual === undefined || usual === 'yes') continue;
+        held.push({ node, target, usual });
         await node.control.run(['CONFIG', 'SET', NO_FAILOVER, 'yes'], STALLED_MS * 2);
-        await this.records.add(node.id);
+        await this.records.add(node.id, usual);
       } catch (error) {
         this.remark(
           text('{0} could not be kept from replacing {1}: {2}', node.name, target.name, errorMessage(error)),
@@ -183,7 +188,7 @@ export class HandoverGuard {
   }
 
   /** A master that responds again stays marked as failed for a while, and its replica would still replace it. */
-  async #release({ node, target }: HeldReplica): Promise<void> {
+  async #release({ node, target, usual }: HeldReplica): Promise<void> {
     const isMarked = async (): Promise<boolean> =>
       parseClusterNodes(String(await node.control.run(['CLUSTER', 'NODES'], ANSWER_MS))).peers.some(
         ({ id, flags, linkConnected }) => id === target.clusterId && flags.includes('fail') && linkConnected,
@@ -194,11 +199,11 @@ export class HandoverGuard {
       try {
         while (performance.now() < end && (await isMarked()) && (await responds())) await sleep(100);
       } finally {
-        await node.control.run(['CONFIG', 'SET', NO_FAILOVER, 'no'], ANSWER_MS);
+        await node.control.run(['CONFIG', 'SET', NO_FAILOVER, usual], ANSWER_MS);
         await this.records.remove(node.id);
       }
     } catch (error) {
-      const command = `CONFIG SET ${NO_FAILOVER} no`;
+      const command = `CONFIG SET ${NO_FAILOVER} ${usual}`;
       this.remark(
         text('{0} cannot be promoted until you send it {1}: {2}', node.name, command, errorMessage(error)),
       );
@@ -208,12 +213,16 @@ export class HandoverGuard {
 
 const PAUSE_TIMEOUT = 'cluster-slot-migration-write-pause-timeout';
 
+/** The longer timeout protects writes, so it cannot wait longer than this for a slow engine to store its note. In ms. */
+const NOTED_MS = 400;
+
 /**
  * Keeps writes paused on a source that is handing slots over. Redis gets a longer timeout for its own pause: CLIENT PAUSE
  * would cancel its task, and make it crash when the target takes over (seen on 8.6.3).
  * @throws Failure
  */
 async function withHandoverPaused(
+  monitor: NodeControl,
   source: MigrationNode,
   act: (isUnbroken: () => boolean) => Promise<void>,
 ): Promise<void> {
@@ -223,10 +232,24 @@ async function withHandoverPaused(
       .run(['CONFIG', ...words], ANSWER_MS)
       .catch(failWith(text('Writes could not be paused on {0}', source.name)));
   const usual = fieldsOf(await config('GET', PAUSE_TIMEOUT))?.get(PAUSE_TIMEOUT) ?? '';
-  await config('SET', PAUSE_TIMEOUT, String(Number(usual) + 2 * HOLD_MS));
+  const during = String(Number(usual) + 2 * HOLD_MS);
+  const container = monitor.store.findNode(source.id)?.node.container?.id;
+  const change: SettingChange = {
+    kind: 'setting',
+    node: source.id,
+    container,
+    name: PAUSE_TIMEOUT,
+    before: usual,
+    during,
+  };
+  const noting = noteChanges(monitor, [change]).catch(warnOf(monitor.log, `${PAUSE_TIMEOUT} was not noted`));
+  await Promise.race([noting, sleep(NOTED_MS, undefined, { ref: false })]);
   try {
+    await config('SET', PAUSE_TIMEOUT, during);
     await act(() => true);
   } finally {
+    // It is set back here, because there may be no note.
+    await using _ = (await noting) ?? NO_CHANGES;
     await config('SET', PAUSE_TIMEOUT, usual);
   }
 }
@@ -234,6 +257,8 @@ async function withHandoverPaused(
 interface HeldReplica {
   readonly node: MigrationNode;
   readonly target: MigrationNode;
+  /** Its previous value, which on Valkey 9.2 can also be `if-empty`. */
+  readonly usual: string;
 }
 
 const unlessSilent = <T>(reply: Promise<T>): Promise<T | undefined> =>

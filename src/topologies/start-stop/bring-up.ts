@@ -13,7 +13,7 @@ import { render, text } from '../../core/model/text';
 import { containerOf } from '../../core/model/topology';
 import { ofName } from '../../core/monitor/known-topologies';
 import type { Provisioner, ServerAccess } from '../../core/monitor/roles';
-import { endLeftLockouts, refuseWhileRestoring } from '../backup/lockout/admit-clients';
+import { refuseWhileRestoring } from '../backup/lockout/admit-clients';
 import { choosePorts } from '../create/choose-ports';
 import { waitForServer } from '../create/configure-replication';
 import { configureServers } from '../create/configure-servers';
@@ -23,6 +23,7 @@ import { nodeHandles, type Remark } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
 import { beyondRepair } from '../rebuild/rebuild-topology';
 import { removeUnusedNetwork } from '../rebuild/unused-remains';
+import { undoLeftChanges } from '../temporary-changes/undo-left-changes';
 import { confirmStarted } from '../verify/node-states';
 import { checkRunning, checkTopology, verifyRunning } from '../verify/verify-topology';
 import { rebuild, startNodes } from './lifecycle';
@@ -72,7 +73,8 @@ export async function createOrStart(
     remarks.push(...(await startNodes(monitor, ids, operation).catch(failAfter(() => done))));
     await confirmStarted(monitor, ids, operation);
     // A node that starts with the lockout of a restore would never pass the checks below.
-    for (const what of await endLeftLockouts(monitor, there.id)) remarks.push({ node: ids[0] ?? '', what });
+    for (const what of await undoLeftChanges(monitor, there.id, ids))
+      remarks.push({ node: ids[0] ?? '', what });
   }
   const locked = <T>(act: (own: OperationContext) => Promise<T>): Promise<T> =>
     operation.withLock ? operation.withLock(act) : act(operation);

@@ -117,17 +117,19 @@ export async function holdAtStart({ monitor, topology }: Task, node: NodeSnapsho
 /** For an operation that holds cluster replicas back by itself, so that `status` shows them if its process dies. */
 export interface HoldRecords {
   /** Neither rejects: the hold matters more than its record. */
-  add(nodeId: string): Promise<void>;
+  add(nodeId: string, usual: string): Promise<void>;
   remove(nodeId: string): Promise<void>;
 }
 
 export function clusterHoldRecords(monitor: NodeControl, topology: TopologySnapshot): HoldRecords {
-  const usual = { setting: 'cluster-replica-no-failover', value: 'no' } as const;
-  const change = (act: (engine: Engine, record: Hold) => Promise<void>) => (node: string) =>
-    monitor
-      .connect()
-      .then((engine) => act(engine, recordOf(topology, node, usual)))
-      .catch(warnOf(monitor.log, 'the record of a held replica'));
+  const setting = 'cluster-replica-no-failover';
+  const change =
+    (act: (engine: Engine, record: Hold) => Promise<void>) =>
+    (node: string, value = 'no') =>
+      monitor
+        .connect()
+        .then((engine) => act(engine, recordOf(topology, node, { setting, value })))
+        .catch(warnOf(monitor.log, 'the record of a held replica'));
   return {
     add: change((engine, record) => writeTakeDownRecord(engine, topology, record)),
     remove: change(removeTakeDownRecord),

@@ -3,14 +3,14 @@ import { debugOf, warnOf } from '../../core/model/failure';
 import type { Log } from '../../core/model/log';
 import { type Info, parseInfo } from '../../core/model/parse/info';
 import type { NodeSnapshot } from '../../core/model/snapshot';
-import type { ServerAccess } from '../../core/monitor/roles';
+import type { NodeControl } from '../../core/monitor/roles';
 import type { NodeConnection } from '../../core/redis/connection';
 import { ServerError } from '../../core/redis/reply';
 import { poll } from '../../core/wait';
 import { compactAppendOnlyFile } from '../backup/snapshots/data-files';
 import { pauseCommands, type RedisCommand, WRITE_PAUSE_MS } from '../failover/failover-plan';
 import { ownConnection } from '../nodes/node-handle';
-import { pauseWrites, type WritePause } from '../nodes/pause-writes';
+import { pauseWrites, pausingOf, type WritePause } from '../nodes/pause-writes';
 import { readSettings } from '../nodes/server-settings';
 import { pauseForStop, STOPPED_MS } from './master-data';
 
@@ -39,7 +39,7 @@ export class QuietServer {
    *   it ends soon if this process dies
    */
   constructor(
-    monitor: ServerAccess,
+    private readonly monitor: NodeControl,
     readonly node: NodeSnapshot,
     saves: boolean,
   ) {
@@ -59,7 +59,13 @@ export class QuietServer {
     if (!how) return;
     await this.#connection.run(['PING']);
     const server = { name: this.node.name, connection: this.#connection };
-    this.#pause = await pauseWrites(server, how, this.#log, this.#pauseMs, REPLY_MS);
+    this.#pause = await pauseWrites(
+      server,
+      pausingOf(this.monitor, this.node.id, how),
+      this.#log,
+      this.#pauseMs,
+      REPLY_MS,
+    );
     this.#until = this.#pause.until;
     this.#pauseCommands = pauseCommands(how, this.#pauseMs);
     if (this.#pauseMs === WRITE_PAUSE_MS && how === 'pause')
@@ -115,6 +121,8 @@ export class QuietServer {
   /** Call once it has stopped: its next process must not be paused. */
   close(): void {
     clearInterval(this.#renewal);
+    // Unlike a pause, a refusal has a note, whose lease this process would keep.
+    if (pauseForStop(this.node) === 'refuse') void this.#pause?.release();
     this.#connection.close();
   }
 
@@ -130,7 +138,7 @@ export class QuietServer {
 const REPLY_MS = 3000;
 
 /** Makes a server write a snapshot, without pausing its writes. @throws Failure, NoRoute, NoReply, ServerError */
-export function saveUnpaused(monitor: ServerAccess, node: NodeSnapshot): Promise<void> {
+export function saveUnpaused(monitor: NodeControl, node: NodeSnapshot): Promise<void> {
   const server = new QuietServer(monitor, node, false);
   return server.save().finally(() => server.close());
 }

@@ -1,30 +1,9 @@
 import type { Persistence } from '../spec';
-import type { DrillSettings, Fault } from './drill-report';
+import type { SavedSettings, TemporaryChange } from './change-note';
+import type { Fault } from './drill-report';
 
-/** The part of a drill's stored record that faults need to be undone. */
-export interface Remembered {
-  /** The node's settings for its memory before a drill that fills it. */
-  readonly memory?: MemorySettings | undefined;
-  /** The settings that matter for snapshots before a drill that makes one fail. */
-  readonly saving?: SaveSettings | undefined;
-}
-
-/** The values of `maxmemory` and `maxmemory-policy`. */
-export interface MemorySettings {
-  readonly limit: string;
-  readonly policy: string;
-}
-
-/** What a server needs to save its data, and to refuse writes if it cannot. */
-export interface SaveSettings {
-  /** The value of `save`. */
-  readonly points: string;
-  /** How many processes the container may have; -1: any number. */
-  readonly processes: number;
-}
-
-/** What a drill does to a node, recorded so that it can be undone. */
-export interface DrillRecord extends Remembered {
+/** What a drill does to a node's container, recorded so that it can be undone. Its settings are noted separately. */
+export interface DrillRecord {
   /** Node id. */
   readonly node: string;
   readonly container: string;
@@ -37,8 +16,8 @@ export interface DrillRecord extends Remembered {
   readonly networks: readonly NetworkPlace[];
   /** Key prefixes of the drill's clients. */
   readonly keys: readonly string[];
-  /** The node's main settings before a drill that restarts it. */
-  readonly settings?: DrillSettings | undefined;
+  /** How many processes the container could have before a drill that limits them; -1: any number. */
+  readonly processLimit?: number | undefined;
   /** Whether the node is paused where the fault would disconnect it. */
   readonly pausesInstead?: boolean | undefined;
 }
@@ -49,11 +28,19 @@ interface NetworkPlace {
   readonly aliases?: readonly string[] | undefined;
 }
 
+export interface StoredDrill extends DrillRecord {
+  /** Changes of the node's settings that are in no note, because an earlier release kept them in this record. */
+  readonly unnoted?: { readonly changes: readonly TemporaryChange[]; readonly saved?: SavedSettings };
+}
+
 /** The record of a drill whose window closed or crashed before the end. */
-export interface InterruptedDrill extends DrillRecord {
+export interface InterruptedDrill extends StoredDrill {
   /** Id of the container that carries the record in a label. */
   readonly id: string;
 }
+
+/** Save points that are never due. Without any, a server accepts writes even if it could not save its data. */
+export const NEVER_DUE = '1000000000 1';
 
 /** Part of every key that a drill's clients write. No other keys are ever deleted. */
 export const DRILL_KEY = 'redis-topology-lab:drill:';

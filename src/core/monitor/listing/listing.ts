@@ -6,6 +6,7 @@ import { LABEL } from '../../docker/labels';
 import { listTopologyNetworks } from '../../docker/networks/networks';
 import { markStranded } from '../../docker/networks/shared-network';
 import { appliedRecordsIn } from '../../docker/records/applied-records';
+import { changeNotesIn } from '../../docker/records/change-notes';
 import { readPartitions, withPartition } from '../../docker/records/partition-records';
 import { type RestoreRecord, restoreRecordsIn } from '../../docker/records/restore-records';
 import { readTemporary, type Temporary, wasMarked } from '../../docker/records/temporary-marks';
@@ -18,11 +19,13 @@ import {
 } from '../../docker/volumes/volumes';
 import { warnOf } from '../../model/failure';
 import type { AppliedRecord } from '../../model/observed/applied-record';
+import type { ChangeNote } from '../../model/observed/change-note';
 import type { InterruptedDrill } from '../../model/observed/interrupted-drill';
 import type { TopologySnapshot } from '../../model/snapshot';
 import { readDrillRecord } from '../../stored/drill-record';
 import type { MonitorContext } from '../monitor-context';
 import { Turns } from '../turns';
+import { AppliedCopies } from './applied-copies';
 import { CompletionMarks } from './completion-marks';
 import { ContainerExits } from './container-exits';
 import { readExercises } from './exercise-records';
@@ -63,10 +66,12 @@ export class Listing {
   readonly marks: CompletionMarks;
   readonly work: WorkInProgress;
   readonly #remains: KnownRemains;
+  readonly #appliedCopies: AppliedCopies;
   readonly #exits = new ContainerExits();
   #engine: Engine | undefined;
   #applied: ReadonlyMap<string, AppliedRecord> = new Map();
   #restores: readonly RestoreRecord[] = [];
+  #changeNotes: readonly ChangeNote[] = [];
   #partitionVolumes: readonly VolumeRow[] = [];
   /** Whether the next listing has to read the volumes, with the records and backups that they stand for. */
   #areVolumesDue = true;
@@ -86,6 +91,7 @@ export class Listing {
   constructor(private readonly options: ListingOptions) {
     this.marks = new CompletionMarks(options.log);
     this.work = new WorkInProgress(options.log);
+    this.#appliedCopies = new AppliedCopies(options.log);
     this.#remains = new KnownRemains(this.marks.making, options.now, (afterMs) => this.soon(afterMs));
   }
 
@@ -197,8 +203,8 @@ export class Listing {
     const containers = await list(engine);
     // One list serves all that is read from volumes. It comes after the containers, whose marks exist before they do.
     let volumes: Promise<VolumeRow[]> | undefined;
-    // A restore may end without any event that tells us, so volumes are read each time while one is recorded.
-    if (this.#areVolumesDue || this.#restores.length > 0) {
+    // A restore or a temporary change may end without any event, so volumes are read each time while one is recorded.
+    if (this.#areVolumesDue || this.#restores.length + this.#changeNotes.length > 0) {
       volumes = this.#readVolumes(engine);
       await volumes;
     }
@@ -210,14 +216,24 @@ export class Listing {
     const changes = [...this.#applied].flatMap(([topology, { unfinished }]) =>
       unfinished?.creator ? [{ topology, creator: unfinished.creator }] : [],
     );
-    if (await this.work.update(engine, [...this.marks.unfinished(listed), ...changes], this.#restores))
+    const unfinished = [...this.marks.unfinished(listed), ...changes];
+    if (await this.work.update(engine, unfinished, this.#restores, this.#changeNotes))
       this.marks.retryMissing();
     // Likewise, a change may have finished since its record was read.
     if (changes.some(({ creator }) => this.work.hasEnded(creator))) await this.#readVolumes(engine);
-    await this.marks.read(engine, listed);
+    const isUnchanged = (id: string): boolean => this.marks.making.has(id) || temporary.has(id);
+    const [applied] = await Promise.all([
+      this.#appliedCopies.addTo(engine, this.#applied, listed, isUnchanged),
+      this.marks.read(engine, listed),
+    ]);
     await readExercises(listVolumes, store, listed);
     const gaps = await this.#remains.findGaps(engine, listed);
-    const partitions = await readPartitions(engine, this.#partitionVolumes, listed);
+    const partitions = await readPartitions(
+      engine,
+      this.#partitionVolumes,
+      listed,
+      this.marks.mayBePartitioned,
+    );
     if (this.#engine !== engine) return;
     const rows = this.#exits.correct(listed, askedAt);
     // New containers are examined only if someone wants to know.
@@ -238,14 +254,14 @@ export class Listing {
       now: now(),
       remains: this.#remains.withoutContainers(listed, gaps),
       gaps,
-      applied: this.#applied,
+      applied,
       isAtWork: (creator) => !this.work.hasEnded(creator),
       temporary,
     });
     const all = [...topologies, ...discovery.topologies(rows, topologies, previous)];
     store.setTopologies(
       all.map((topology) => ({
-        ...this.work.withRestores(withPartition(topology, partitions.get(topology.id))),
+        ...this.work.withUnfinishedWork(withPartition(topology, partitions.get(topology.id))),
         ...(absentMachines.length > 0 && { absentMachines }),
       })),
       !discovery.busy,
@@ -273,6 +289,7 @@ export class Listing {
     this.#remains.update({ volumes });
     this.#applied = appliedRecordsIn(all);
     this.#restores = restoreRecordsIn(all);
+    this.#changeNotes = changeNotesIn(all);
     this.#partitionVolumes = withLabel(all, LABEL.partition);
     return volumes;
   }

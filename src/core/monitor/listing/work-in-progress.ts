@@ -2,25 +2,28 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import type { Engine } from '../../docker/engine';
 import type { NodeLabels } from '../../docker/labels';
-import { type RestoreRecord, readRestoreRecords } from '../../docker/records/restore-records';
-import { listAllLeaseVolumes } from '../../docker/volumes/volumes';
+import type { RestoreRecord } from '../../docker/records/restore-records';
+import { listAllLeaseVolumes, listAllVolumes } from '../../docker/volumes/volumes';
+import { isMakerAlive } from '../../locks/holder-process';
 import { LeaseWatch } from '../../locks/lease-watch';
 import { isWorkOn } from '../../locks/work-lease';
 import { errorMessage } from '../../model/failure';
 import type { Log } from '../../model/log';
-import type { TopologySnapshot } from '../../model/snapshot';
+import { type ChangedNode, type ChangeNote, isChangeOf, isNoteOf } from '../../model/observed/change-note';
+import type { TopologySnapshot, UnfinishedRestore } from '../../model/snapshot';
 
 /** How often leases are read while waiting for a renewal, ms. */
 const POLL_MS = 200;
 
 type Work = Pick<NodeLabels, 'topology' | 'creator'>;
 
-/** Knows by their leases whether unfinished creations, additions, changes and restores are still running. */
+/** Knows by their leases whether unfinished creations, additions, changes, restores and temporary changes are still running. */
 export class WorkInProgress {
   readonly #leases = new LeaseWatch();
   readonly #inTurn = pLimit(1);
   #nodes: readonly Work[] = [];
   #restores: readonly RestoreRecord[] = [];
+  #notes: readonly ChangeNote[] = [];
 
   constructor(private readonly log: Log) {}
 
@@ -30,17 +33,26 @@ export class WorkInProgress {
    * @returns whether work on some of these nodes has ended since the last call
    * @throws Failure
    */
-  async update(engine: Engine, nodes: readonly Work[], restores: readonly RestoreRecord[]): Promise<boolean> {
-    if (restores.length > 0 || nodes.length > 0) {
+  async update(
+    engine: Engine,
+    nodes: readonly Work[],
+    restores: readonly RestoreRecord[],
+    notes: readonly ChangeNote[],
+  ): Promise<boolean> {
+    const hasRecords = restores.length + notes.length > 0;
+    if (hasRecords || nodes.length > 0) {
       // A Swarm without managers has no leases, and its topologies must still be listed.
       await this.#read(engine).catch((error: unknown) => {
         this.log.debug(`the leases could not be read: ${errorMessage(error)}`);
         this.#leases.observe([], Date.now());
       });
     }
-    // A restore that has finished since its record was read has no lease any more, like one that was killed.
-    const present = restores.length === 0 ? [] : await readRestoreRecords(engine);
-    this.#restores = restores.filter(({ volume }) => present.some((record) => record.volume === volume));
+    // Work that has finished since its record was read has no lease any more, like work that was killed.
+    const present = hasRecords ? await listAllVolumes(engine) : [];
+    const isPresent = ({ volume }: { readonly volume: string }): boolean =>
+      present.some(({ name }) => name === volume);
+    this.#restores = restores.filter(isPresent);
+    this.#notes = notes.filter(isPresent);
     const hasEnded = this.#nodes.some(({ creator }) => this.hasEnded(creator));
     this.#nodes = nodes.filter(({ creator }) => !this.hasEnded(creator));
     return hasEnded;
@@ -51,31 +63,44 @@ export class WorkInProgress {
     return creator === undefined || this.#leases.stateOf(creator) === 'gone';
   }
 
-  /** Adds what restores have left unfinished on a topology. */
-  withRestores(topology: TopologySnapshot): TopologySnapshot {
-    const unfinishedRestore = this.#interruptedRestoreOf(topology);
-    const hasLockout = this.#restores.some(
-      (one) => one.topology === topology.id && one.lockout !== undefined,
-    );
-    const isAffected = unfinishedRestore || hasLockout || topology.unfinishedRestore || topology.hasLockout;
-    return isAffected ? { ...topology, unfinishedRestore, hasLockout } : topology;
+  /** Adds what restores and temporary changes have left unfinished on a topology. */
+  withUnfinishedWork(topology: TopologySnapshot): TopologySnapshot {
+    const notes = this.#notesOn(topology);
+    const left = notes.filter(({ creator }) => this.hasEnded(creator));
+    const canBeUndone = left.some(({ changes }) => changes.some((change) => isRunning(change, topology)));
+    const mayBeLeft = left.length > 0 || notes.some(mustBeWatched);
+    const temporaryChanges = canBeUndone ? 'left' : mayBeLeft ? 'noted' : undefined;
+    const unfinishedRestore = this.#interruptedRestoreOf(topology, left);
+    const isAffected =
+      unfinishedRestore || temporaryChanges || topology.unfinishedRestore || topology.temporaryChanges;
+    return isAffected ? { ...topology, unfinishedRestore, temporaryChanges } : topology;
+  }
+
+  #notesOn(topology: TopologySnapshot): ChangeNote[] {
+    return this.#notes.filter((note) => isNoteOf(note, topology));
   }
 
   /** The first restore into a topology that is no longer running. Its backup has the data from before all of them. */
-  #interruptedRestoreOf(topology: TopologySnapshot): RestoreRecord | undefined {
-    const ended = this.#restores.filter(
-      (record) => record.topology === topology.id && this.hasEnded(record.creator),
-    );
-    const isRunning = ({ id }: { readonly id: string }): boolean =>
-      topology.nodes.some((node) => node.id === id && node.container?.state === 'running');
-    const ofClients = ended.find(({ lockout }) => lockout?.nodes.some(isRunning));
-    const ofData = ended.find(({ lockout }) => !lockout);
-    return ofClients ? { ...(ofData ?? ofClients), refusesClients: true, isDataWhole: !ofData } : ofData;
+  #interruptedRestoreOf(
+    topology: TopologySnapshot,
+    left: readonly ChangeNote[],
+  ): UnfinishedRestore | undefined {
+    const ofData = this.#restores.find((one) => one.topology === topology.id && this.hasEnded(one.creator));
+    for (const { changes, volume } of left)
+      for (const change of changes)
+        if (change.kind === 'lockout' && isRunning(change, topology)) {
+          const restore = ofData ?? { source: change.source, backup: undefined, volume };
+          return { ...restore, refusesClients: true, isDataWhole: !ofData };
+        }
+    return ofData;
   }
 
   /** Whether any work on a topology has not been seen to end. */
   isPending(topology: TopologySnapshot): boolean {
-    return this.#leasesOn(topology).some((lease) => this.#leases.stateOf(lease) !== 'gone');
+    return (
+      this.#leasesOn(topology).some((lease) => !this.hasEnded(lease)) ||
+      this.#notesOn(topology).some(({ creator }) => !this.hasEnded(creator))
+    );
   }
 
   /**
@@ -120,6 +145,18 @@ export class WorkInProgress {
 
   #leasesOn(topology: TopologySnapshot): string[] {
     const isIts = (one: { readonly topology: string }): boolean => one.topology === topology.id;
-    return [...this.#nodes, ...this.#restores].filter(isIts).flatMap(({ creator }) => creator ?? []);
+    const work = [...this.#nodes, ...this.#restores, ...this.#notes.filter(hasLockout)];
+    return work.filter(isIts).flatMap(({ creator }) => creator ?? []);
   }
 }
+
+const isRunning = (change: ChangedNode, { nodes }: TopologySnapshot): boolean =>
+  nodes.some((node) => isChangeOf(change, node) && node.container?.state === 'running');
+
+const hasLockout = ({ changes }: ChangeNote): boolean => changes.some(({ kind }) => kind === 'lockout');
+
+/**
+ * Waiting for a sign of life takes seconds, which a command is spared if the process is known to exist. Only a lockout
+ * is too harmful to leave with a process that may have just been suspended.
+ */
+const mustBeWatched = (note: ChangeNote): boolean => !isMakerAlive(note) || hasLockout(note);

@@ -1,20 +1,23 @@
 /** Keeps clients from reading and writing while a topology's data is replaced (topologies/backup/lockout/lockout.ts). */
 
-import { beginLockout, type RestoreRecord } from '../../../core/docker/records/restore-records';
+import type { RestoreRecord } from '../../../core/docker/records/restore-records';
 import { LOCKOUT_PREFIX } from '../../../core/model/config/acl-rules';
 import { parseUsers, rolesIn } from '../../../core/model/config/server-settings';
 import { errorMessage, warnOf } from '../../../core/model/failure';
+import { changedNode, type LockoutChange } from '../../../core/model/observed/change-note';
 import { addressOf, parseClientList } from '../../../core/model/parse/client-list';
 import type { NodeSnapshot, TopologySnapshot } from '../../../core/model/snapshot';
 import { type Text, text } from '../../../core/model/text';
 import type { ServerAccess } from '../../../core/monitor/roles';
 import { ServerError } from '../../../core/redis/reply';
 import { timeLimits } from '../../../core/time-limits';
-import { infoOf, listOf, runIn, type Server, settingOf, tryIn } from '../../compare-data/keyspace';
+import { infoOf, listOf, runIn, type Server, tryIn } from '../../compare-data/keyspace';
 import { ownConnection } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
+import { noteChanges } from '../../temporary-changes/note-changes';
+import { describeProblems } from '../../temporary-changes/undo-changes';
 import type { Restore } from '../restore/restore-target';
-import { admitClients, runBatches, usersOf } from './admit-clients';
+import { runBatches, usersOf } from './admit-clients';
 import {
   admissionCommands,
   denyingRules,
@@ -66,20 +69,17 @@ async function obstacleOn(monitor: ServerAccess, { id, name }: NodeSnapshot): Pr
   ];
 }
 
-interface Lockout extends Pick<RestoreRecord, 'source' | 'creator'>, Pick<LockoutPlan, 'nodes'> {
-  /** Whether rdbcompression may be turned off meanwhile, which then has to be set back as well. */
-  readonly pausesCompression: boolean;
-}
+type Lockout = Pick<RestoreRecord, 'source' | 'creator'> & Pick<LockoutPlan, 'nodes'>;
 
 /**
- * Runs `act` while only the connections of `to` can read or write. If this process dies, a record lets the next
- * operation end that.
+ * Runs `act` while only the connections of `to` can read or write. If this process dies, a note lets the next
+ * command end that.
  * @returns its result, and a sentence for each node that may still refuse clients
  * @throws what `act` throws; Failure, NoRoute, NoReply
  */
 export async function withLockout<T>(
   { monitor, to, operation }: Restore,
-  { nodes, pausesCompression, ...what }: Lockout,
+  { nodes, source, creator }: Lockout,
   act: () => Promise<T>,
 ): Promise<{ result: T; problems: readonly Text[] }> {
   if (nodes.length === 0) return { result: await act(), problems: [] };
@@ -87,20 +87,12 @@ export async function withLockout<T>(
   const loader = newLoader();
   const servers = nodes.map((node) => ({ ...node, connection: ownConnection(monitor, node) }));
   try {
-    const locked = await settleAll(
-      servers.map(async (server) => ({
-        id: server.id,
-        compression: pausesCompression ? await settingOf(server, 'rdbcompression') : undefined,
-      })),
+    const lockouts = nodes.map(
+      (node): LockoutChange => ({ kind: 'lockout', ...changedNode(node), loader: loader.user, source }),
     );
     await operation.proveLock?.();
-    const record = await beginLockout(await monitor.connect(), topology, {
-      ...what,
-      at: monitor.now(),
-      lockout: { loader: loader.user, nodes: locked },
-    });
-    const admit = async (): Promise<Text[]> =>
-      (await admitClients(monitor, monitor.store.get(topology.id) ?? topology, record)).problems;
+    const noted = await noteChanges(monitor, lockouts, { creator });
+    const admit = async (): Promise<Text[]> => describeProblems(await noted.undo());
     const run = async (): Promise<T> => {
       await settleAll(servers.map((server) => lockOut(server, topology, loader)));
       await to.logIn(loader);
@@ -124,7 +116,7 @@ async function lockOut(
   { shape }: TopologySnapshot,
   { user, passwordHash }: Loader,
 ): Promise<void> {
-  // The restricted rules of an earlier lockout, whose record was deleted, must not be saved as the users' own.
+  // The restricted rules of an earlier lockout, whose note was deleted, must not be saved as the users' own.
   await runBatches(server, admissionCommands(await usersOf(server), LOCKOUT_PREFIX));
   const [[like], users, commands, hasSentinels] = await Promise.all([
     runIn(server, 0, [['ACL', 'WHOAMI']]),

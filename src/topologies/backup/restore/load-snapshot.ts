@@ -13,6 +13,7 @@ import { infoOf, runIn, type Server, settingOf, tryIn } from '../../compare-data
 import { ownConnection, targetOf, type Work } from '../../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../../nodes/wait';
 import { LOADED_MS } from '../../servers/temporary-server';
+import { changeSettings } from '../../temporary-changes/note-changes';
 import { type DumpFile, idle, isSaving, tidy } from '../snapshots/consistent-save';
 import type { Master } from './restore-target';
 
@@ -52,7 +53,13 @@ export async function loadSnapshot(
     name: node.name,
     connection: ownConnection(monitor, node),
   }));
-  const resume = await pauseCompression(monitor, shard.compresses ? [] : [master, ...replicas]);
+  // Only speed and the size of files depend on this, so the errors of a node are just logged.
+  await using _ = await changeSettings(
+    monitor,
+    shard.compresses ? [] : [master.node, ...master.replicas],
+    { rdbcompression: 'no' },
+    ({ name }, error) => warnOf(monitor.log, `${name}: rdbcompression was not set`)(error),
+  );
   try {
     operation.step(text('{0} is loading its snapshot', master.name));
     const loaded = await reload(work, master, file.install, isExpendable);
@@ -76,7 +83,6 @@ export async function loadSnapshot(
       synchronized: (await following).filter(Boolean).length,
     };
   } finally {
-    await resume();
     for (const { connection } of replicas) connection.close();
   }
 }
@@ -88,27 +94,6 @@ export const unconfirmedReplicas = ({ name }: Server, confirmed: number, all: nu
     all,
     name,
   );
-
-/** Only speed and the size of files depend on this, so failures are just logged. @returns what turns it on again */
-async function pauseCompression(
-  { log }: Pick<TopologyReader, 'log'>,
-  servers: readonly Server[],
-): Promise<() => Promise<unknown>> {
-  const paused = new Map<Server, string>();
-  const set = ({ connection }: Server, value: string): Promise<unknown> =>
-    connection.run(['CONFIG', 'SET', 'rdbcompression', value], REPLICAS_MS);
-  const onEach = (all: readonly Server[], act: (server: Server) => Promise<unknown>): Promise<unknown> =>
-    Promise.all(
-      all.map((server) => act(server).catch(warnOf(log, `${server.name}: rdbcompression was not set`))),
-    );
-  await onEach(servers, async (server) => {
-    const compression = (await settingOf(server, 'rdbcompression')) ?? 'no';
-    if (compression === 'no') return;
-    paused.set(server, compression);
-    await set(server, 'no');
-  });
-  return () => onEach([...paused.keys()], (server) => set(server, paused.get(server) ?? 'yes'));
-}
 
 /**
  * Waits until a replica reports its master's new history, and has stored the data.

@@ -70,7 +70,7 @@ export function restoreBackup(
     const { creator, release } = await beginWork(await monitor.connect(), topologyId, monitor.log);
     const what = { source: backup.name, creator };
     const { result: replaced, problems } = await withStagedSnapshots(plan, loadFromBytes, (staging) => {
-      const lockout = { ...what, nodes, pausesCompression: staging.isPlanned };
+      const lockout = { ...what, nodes };
       return withLockout(plan, lockout, () => replaceSafely(plan, what, staging, operation));
     }).finally(release);
     const remarks = [...notes, ...replaced.remarks, ...problems];
@@ -222,9 +222,7 @@ async function replaceSafely(
     throw error;
   });
   // Clients may have written since an interrupted restore, and our advice to restore again must not cost those writes.
-  const followsInterruption = (await readRestoreRecords(engine)).some(
-    (one) => one.topology === topology.id && !one.lockout,
-  );
+  const followsInterruption = (await readRestoreRecords(engine)).some((one) => one.topology === topology.id);
   const record = await beginRestore(engine, topology, { ...what, backup: before?.name, at: monitor.now() });
   const replaced = await replaceData(plan, staged).catch(async (error: unknown) => {
     // Their memory may be needed to load the previous data.

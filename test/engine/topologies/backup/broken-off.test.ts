@@ -9,8 +9,8 @@ import { containerOf } from '../../../../src/core/model/topology';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { backupVolume, totalKeys } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
-import { endLeftLockouts } from '../../../../src/topologies/backup/lockout/admit-clients';
 import { restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
+import { undoLeftChanges } from '../../../../src/topologies/temporary-changes/undo-left-changes';
 import { heldContainers, savedVolumes } from '../../../fixtures/backup-remains';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { contents, everyKind, mastersOf, send } from './every-kind';
@@ -97,7 +97,7 @@ test('what is cancelled, killed or refused half-way leaves the data as it was', 
   await fixture.run(at, 'CONFIG', 'SET', 'maxmemory', '0');
 
   await restoreAndDie(backup.id, topology.id, 'Restoring keys');
-  await endLeftLockouts(fixture.monitor, topology.id);
+  await undoLeftChanges(fixture.monitor, topology.id);
   const kept = (await listBackups(engine)).saved.find(
     ({ topology: { id }, id: own }) => id === topology.id && own !== backup.id,
   );

@@ -13,11 +13,11 @@ import { NodeConnection } from '../../../../src/core/redis/connection';
 import { evaluateNow } from '../../../../src/diagnosis/findings/evaluate-rules';
 import { backupVolume } from '../../../../src/topologies/backup/backup-layout';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
-import { endLeftLockouts } from '../../../../src/topologies/backup/lockout/admit-clients';
 import { type Restored, restoreBackup } from '../../../../src/topologies/backup/restore/restore-backup';
 import { waitReady } from '../../../../src/topologies/create/bring-up';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
+import { undoLeftChanges } from '../../../../src/topologies/temporary-changes/undo-left-changes';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { node, pollTopology, work } from '../../../fixtures/fixture';
@@ -338,12 +338,12 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
     const { t, backup, master, replica, keys, isRestored, safetyBackups } = await prepared();
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
     await expect.poll(() => filesOf(master), SOON).not.toContain('staged');
-    await endLeftLockouts(fixture.monitor, t.id);
+    await undoLeftChanges(fixture.monitor, t.id);
     expect(await run(master, 'KEYS *')).toEqual(['previous']);
 
     await run(master, 'CONFIG SET key-load-delay 3000');
     await restoreAndDie(backup.id, t.id, LOADING, () => isLoading(master));
-    await endLeftLockouts(fixture.monitor, t.id);
+    await undoLeftChanges(fixture.monitor, t.id);
     await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
     await crashAndStart(t);
     expect(await isRestored()).toBe(true);
@@ -392,7 +392,7 @@ describe('interrupted loading', { timeout: 240_000 }, () => {
       docker('unpause', id),
     );
     expect(remarks.map((one) => render(one)).join()).toMatch(/Only 0 of.*may still refuse reads/);
-    await endLeftLockouts(fixture.monitor, t.id);
+    await undoLeftChanges(fixture.monitor, t.id);
     await expect.poll(() => run(replica, 'DBSIZE'), SOON).toBe(keys);
   });
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Redis, type RedisOptions } from 'ioredis';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { readFile } from '../../../../src/core/docker/files/files';
-import { readRestoreRecords } from '../../../../src/core/docker/records/restore-records';
+import { readChangeNotes } from '../../../../src/core/docker/records/change-notes';
 import { DATA_CONF } from '../../../../src/core/model/config/node-paths';
 import { Cancelled, errorMessage, existing } from '../../../../src/core/model/failure';
 import { LossRefused, type OperationContext } from '../../../../src/core/model/operation-context';
@@ -24,7 +24,7 @@ import { openTopology } from '../../../../src/topologies/find-topologies';
 import { ownConnection } from '../../../../src/topologies/nodes/node-handle';
 import { removeByLabel } from '../../../../src/topologies/removal/remove-topology';
 import { killNodes } from '../../../../src/topologies/start-stop/lifecycle';
-import { endLockouts } from '../../../../src/ui/topologies/end-lockouts';
+import { undoAllLeftChanges } from '../../../../src/ui/topologies/undo-left-changes';
 import { AppFixture } from '../../../fixtures/app-fixture';
 import { deleteBackupsOf } from '../../../fixtures/backups';
 import { cli } from '../../../fixtures/command-line';
@@ -149,7 +149,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
         'saved',
       ]);
       expect(await usersOf(t)).toEqual(users);
-      expect(await readRestoreRecords(await fixture.engine())).not.toContainEqual(
+      expect(await readChangeNotes(await fixture.engine())).not.toContainEqual(
         expect.objectContaining({ topology: t.id }),
       );
       await fixture.expectHealthy(t.id);
@@ -192,7 +192,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     expect(await run(master, 'GET {b}count')).toBe('0');
 
     await restoreAndDie(backup.id, t.id, 'is loading its snapshot');
-    expect(JSON.stringify(await readRestoreRecords(await fixture.engine()))).not.toMatch(/[\da-f]{48}/);
+    expect(JSON.stringify(await readChangeNotes(await fixture.engine()))).not.toMatch(/[\da-f]{48}/);
     await expect.poll(() => run(replica, 'CONFIG GET rdbcompression')).toEqual(['rdbcompression', 'no']);
     await expect(run(master, 'CONFIG REWRITE')).rejects.toThrow('NOPERM');
     // As a sentinel may.
@@ -222,7 +222,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
     await fixture.monitor.relist();
     const notes: string[] = [];
-    await endLockouts({ monitor: fixture.monitor, notify: (note) => void notes.push(render(note)) });
+    await undoAllLeftChanges({ monitor: fixture.monitor, notify: (note) => void notes.push(render(note)) });
     expect(notes.join()).toContain('can read and write again');
     expect(await run(master, 'INCR {b}count')).toBe(1);
   });

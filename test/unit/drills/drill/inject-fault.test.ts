@@ -98,7 +98,7 @@ test('a node with a bad connection is away for one second in every four, until a
   expect(told).toHaveLength(3);
 });
 
-const cannotSave: DrillRecord = { ...record, fault: 'cannotSave', saving: { points: '', processes: 256 } };
+const cannotSave: DrillRecord = { ...record, fault: 'cannotSave', processLimit: 256 };
 const plan = { victim } as unknown as DrillPlan;
 
 test('once a snapshot has failed, the container may have as many processes as before', async () => {

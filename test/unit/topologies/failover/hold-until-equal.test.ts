@@ -99,12 +99,20 @@ describe('writes are held until the replica has everything', () => {
     expect(former.sent.at(-1)).toBe('CLIENT UNPAUSE');
   });
 
-  test('refusing writes is undone to what was set before', async () => {
+  test('a master that refuses them instead is not paused, and its refusal ends with the release', async () => {
     const { m, r } = pair(() => 100);
-    const pause = await pauseUntilSynced(m, r, 'refuse', 30, signal, silentLog);
+    let isRefusing = false;
+    const refuse = async (): Promise<AsyncDisposable> => {
+      isRefusing = true;
+      return {
+        async [Symbol.asyncDispose]() {
+          isRefusing = false;
+        },
+      };
+    };
+    const pause = await pauseUntilSynced(m, r, refuse, 30, signal, silentLog);
+    expect(isRefusing).toBe(true);
     await pause.release();
-    expect(m.sent.filter((s) => s.startsWith('CONFIG SET')).at(-1)).toBe(
-      'CONFIG SET min-replicas-to-write 0',
-    );
+    expect([isRefusing, count(m.sent, 'CLIENT')]).toEqual([false, 0]);
   });
 });

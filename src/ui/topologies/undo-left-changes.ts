@@ -1,4 +1,4 @@
-import { admitLockedOutClients } from '../../topologies/backup/left-lockouts';
+import { checkLeftChanges } from '../../topologies/temporary-changes/check-left-changes';
 import type { CommandContext } from '../core/command-context';
 
 /** When this window last tried, by the id of the topology, in ms. */
@@ -7,13 +7,13 @@ const triedAt = new Map<string, number>();
 /** Each attempt causes listings, which lead here again, also if a node keeps failing. In ms. */
 const RETRY_MS = 30_000;
 
-/** Lets in the clients that interrupted restores have locked out, and tells the user. @throws Failure */
-export async function endLockouts(context: Pick<CommandContext, 'monitor' | 'notify'>): Promise<void> {
+/** Undoes the temporary changes of interrupted operations, and tells the user. @throws Failure */
+export async function undoAllLeftChanges(context: Pick<CommandContext, 'monitor' | 'notify'>): Promise<void> {
   const { monitor } = context;
   for (const topology of monitor.store.topologies) {
     const isDue = monitor.now() - (triedAt.get(topology.id) ?? 0) > RETRY_MS;
-    if (!isDue || !topology.unfinishedRestore?.refusesClients) continue;
+    if (!isDue || topology.temporaryChanges !== 'left') continue;
     triedAt.set(topology.id, monitor.now());
-    await admitLockedOutClients(context, topology.id);
+    await checkLeftChanges(context, topology.id);
   }
 }

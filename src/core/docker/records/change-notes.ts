@@ -1,0 +1,112 @@
+/**
+ * Each note of temporary changes is a volume. Its label has the changes, so the list of volumes that every command reads
+ * anyway shows it, and a file in it has what may be secret. A container that never runs mounts the volume, which keeps it
+ * from being pruned as unused.
+ */
+
+import { randomUUID } from 'node:crypto';
+import { processLabels } from '../../locks/holder-process';
+import { DATA_DIR } from '../../model/config/node-paths';
+import type { ChangeNote, SavedSettings } from '../../model/observed/change-note';
+import type { ContainerFacts, TopologySnapshot } from '../../model/snapshot';
+import {
+  readChangeNote,
+  readLockoutRecord,
+  readSavedSettings,
+  type StoredChangeNote,
+} from '../../stored/change-note';
+import { createContainer, inspectContainer } from '../containers/containers';
+import { removeNeverStarted } from '../containers/helper-container';
+import { listHelperContainers } from '../containers/list-containers';
+import type { Engine } from '../engine';
+import { putFiles, readFile } from '../files/files';
+import { LABEL, writeTopologyLabels } from '../labels';
+import { createVolume, listAllVolumes, removeVolume, type VolumeRow } from '../volumes/volumes';
+
+/** How the names of these volumes begin. */
+export const CHANGES_VOLUME = 'redis-topology-lab-changes-';
+
+const FILE = 'settings.json';
+
+/** Where a note is kept: with a topology, and beside a container whose image the engine therefore has. */
+export interface NoteHome {
+  readonly topology: Pick<TopologySnapshot, 'id' | 'name' | 'file' | 'origin'>;
+  readonly beside: Pick<ContainerFacts, 'id' | 'machine'>;
+}
+
+/** @throws Failure; nothing is left behind then */
+export async function writeChangeNote(
+  engine: Engine,
+  home: NoteHome,
+  content: StoredChangeNote,
+  saved?: SavedSettings,
+): Promise<ChangeNote> {
+  const { id: topology, name, file, origin } = home.topology;
+  const volume = CHANGES_VOLUME + randomUUID().slice(0, 8);
+  const labels = {
+    // With these, it is removed with the topology.
+    ...(origin === 'created' && writeTopologyLabels({ topology, name, file })),
+    [LABEL.machine]: home.beside.machine ?? '',
+    [LABEL.changes]: JSON.stringify(content),
+    ...processLabels(),
+  };
+  await createVolume(engine, { name: volume, labels });
+  try {
+    const holder = await createHolder(engine, home, volume);
+    const owned = { path: FILE, mode: 0o600, uid: 0, gid: 0 };
+    if (saved) await putFiles(engine, holder, DATA_DIR, [{ ...owned, content: JSON.stringify(saved) }]);
+  } catch (error) {
+    await removeChangeNote(engine, { volume });
+    throw error;
+  }
+  return { ...content, volume, labels };
+}
+
+async function createHolder(engine: Engine, { topology, beside }: NoteHome, volume: string): Promise<string> {
+  return createContainer(engine, {
+    name: volume,
+    // The tag of a running container's image may have been removed.
+    image: (await inspectContainer(engine, beside.id)).Image,
+    command: ['true'],
+    labels: { [LABEL.held]: randomUUID(), [LABEL.topology]: topology.id, [LABEL.changes]: volume },
+    volume: { name: volume, target: DATA_DIR },
+  });
+}
+
+/** Undefined if the process that wrote the note died before it had stored them. @throws Failure */
+export async function readSavedSettingsOf(
+  engine: Engine,
+  home: NoteHome,
+  { volume }: ChangeNote,
+): Promise<SavedSettings | undefined> {
+  const holders = await listHelperContainers(engine, LABEL.changes);
+  // A prune of stopped containers removes the holder, and leaves the volume.
+  const holder =
+    holders.find(({ rawLabels }) => rawLabels[LABEL.changes] === volume)?.facts.id ??
+    (await createHolder(engine, home, volume));
+  return readSavedSettings((await readFile(engine, holder, `${DATA_DIR}/${FILE}`))?.toString());
+}
+
+/** @throws Failure */
+export async function removeChangeNote(
+  engine: Engine,
+  { volume }: Pick<ChangeNote, 'volume'>,
+): Promise<void> {
+  await removeNeverStarted(engine, volume);
+  await removeVolume(engine, volume);
+}
+
+/** Newest first, which is the order in which to undo them. */
+export function changeNotesIn(volumes: readonly VolumeRow[]): ChangeNote[] {
+  return volumes
+    .flatMap(({ name: volume, labels }) => {
+      const { [LABEL.changes]: changes, [LABEL.restoring]: restoring } = labels;
+      const note = changes ? readChangeNote(changes) : restoring ? readLockoutRecord(restoring) : undefined;
+      return note ? [{ ...note, volume, labels }] : [];
+    })
+    .sort((a, b) => b.at - a.at);
+}
+
+/** @throws Failure */
+export const readChangeNotes = async (engine: Engine): Promise<ChangeNote[]> =>
+  changeNotesIn(await listAllVolumes(engine));

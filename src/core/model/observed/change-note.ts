@@ -1,0 +1,89 @@
+/** What an operation notes before it changes a server for a while. topologies/temporary-changes writes and undoes it. */
+
+import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
+
+/** The settings that operations change for a while. Their values are stored in labels, so none may be a secret. */
+export const TEMPORARY_SETTINGS = [
+  'cluster-allow-reads-when-down',
+  'cluster-allow-replica-migration',
+  'cluster-slot-migration-write-pause-timeout',
+  'maxmemory',
+  'maxmemory-policy',
+  'min-replicas-max-lag',
+  'min-replicas-to-write',
+  'rdbcompression',
+  'save',
+] as const;
+
+export type TemporarySetting = (typeof TEMPORARY_SETTINGS)[number];
+
+/** Values by name, in the order in which they are set. */
+export type TemporaryValues = Readonly<Partial<Record<TemporarySetting, string>>>;
+
+/** A discovered node's id can differ between processes, so its container and port are noted too. */
+export interface ChangedNode {
+  readonly node: string;
+  readonly container?: string | undefined;
+  readonly port?: number | undefined;
+}
+
+export interface SettingChange extends ChangedNode {
+  readonly kind: 'setting';
+  readonly name: TemporarySetting;
+  readonly before: string;
+  /** The temporary value. Any other one is the user's, and stays. */
+  readonly during: string;
+}
+
+/** A restore has restricted all users. Their rules are kept on the server (topologies/backup/lockout/lockout.ts). */
+export interface LockoutChange extends ChangedNode {
+  readonly kind: 'lockout';
+  /** The name of the temporary user. */
+  readonly loader: string;
+  /** The name of the backup that is restored, or those of the files. */
+  readonly source: string;
+}
+
+/** The server is restarted, and forgets the settings and users that are in no file. A {@link SavedSettings} has them. */
+export interface RestartChange extends ChangedNode {
+  readonly kind: 'restart';
+  /** That of the process which had them. */
+  readonly runId?: string | undefined;
+}
+
+export type TemporaryChange = SettingChange | LockoutChange | RestartChange;
+
+/** A server's settings and users before a restart. It can contain `masterauth`, so it is kept in a file, not a label. */
+export interface SavedSettings {
+  readonly config?: Readonly<Record<string, string>> | undefined;
+  /** The rules of each user, as ACL LIST has them, with hashed passwords. */
+  readonly users?: Readonly<Record<string, readonly string[]>> | undefined;
+  /** A hash of what its file and command said about each setting and user, which shows later edits. */
+  readonly configured?: Readonly<Record<string, string>> | undefined;
+}
+
+export interface ChangeNote {
+  /** The volume that stores it. */
+  readonly volume: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly topology: string;
+  /** When it was written, ms since 1970. */
+  readonly at: number;
+  /** The lease of the process that is at work; undefined once it has given up. */
+  readonly creator: string | undefined;
+  /** In the order in which they are made. */
+  readonly changes: readonly TemporaryChange[];
+}
+
+export const changedNode = ({ id, container, port }: NodeSnapshot): ChangedNode => ({
+  node: id,
+  container: container?.id,
+  port,
+});
+
+export const isChangeOf = (change: ChangedNode, { id, container, port }: NodeSnapshot): boolean =>
+  change.node === id ||
+  (container !== undefined && change.container === container.id && change.port === port);
+
+export const isNoteOf = ({ topology, changes }: ChangeNote, { id, nodes }: TopologySnapshot): boolean =>
+  topology === id || changes.some((change) => nodes.some((node) => isChangeOf(change, node)));

@@ -1,0 +1,83 @@
+import { LOCKOUT_PREFIX } from '../model/config/acl-rules';
+import {
+  type ChangeNote,
+  type SavedSettings,
+  TEMPORARY_SETTINGS,
+  type TemporaryChange,
+} from '../model/observed/change-note';
+import {
+  each,
+  type Guard,
+  isNumber,
+  isString,
+  listOf,
+  matching,
+  objectWith,
+  oneOf,
+  optional,
+  recordOf,
+} from '../model/util/guards';
+import { isRecord, parseJson } from '../model/util/json';
+
+export type StoredChangeNote = Omit<ChangeNote, 'volume' | 'labels'>;
+
+const OF_KIND: readonly Guard[] = [
+  objectWith({
+    kind: oneOf(['setting']),
+    name: oneOf(TEMPORARY_SETTINGS),
+    ...each(matching(/^[\w -]*$/), 'before', 'during'),
+  }),
+  objectWith({
+    kind: oneOf(['lockout']),
+    // Users whose names begin like this are deleted.
+    loader: (name) => isString(name) && name.startsWith(LOCKOUT_PREFIX),
+    source: isString,
+  }),
+  objectWith({ kind: oneOf(['restart']), runId: optional(isString) }),
+];
+
+const isAboutNode = objectWith({ node: isString, container: optional(isString), port: optional(isNumber) });
+
+export const isTemporaryChange = (value: unknown): value is TemporaryChange =>
+  isAboutNode(value) && OF_KIND.some((is) => is(value));
+
+const isNote = objectWith<StoredChangeNote>({
+  topology: isString,
+  at: isNumber,
+  creator: optional(isString),
+  changes: listOf(isTemporaryChange),
+});
+
+/** Anyone can write labels, and their values are sent to servers, so an invalid one yields undefined. */
+export function readChangeNote(json: string | undefined): StoredChangeNote | undefined {
+  const value = parseJson(json);
+  return isNote(value) ? value : undefined;
+}
+
+/** Release 2.0.0 stored a lockout as the record of a restore, with each node's `rdbcompression`. */
+export function readLockoutRecord(json: string | undefined): StoredChangeNote | undefined {
+  const record = parseJson(json);
+  if (!isRecord(record) || !isRecord(record.lockout) || !Array.isArray(record.lockout.nodes))
+    return undefined;
+  const { topology, at, creator, source } = record;
+  const { loader, nodes } = record.lockout;
+  const changes = nodes
+    .filter(isRecord)
+    .flatMap(({ id: node, compression: before }) => [
+      { kind: 'lockout', node, loader, source },
+      ...(before === 'yes' ? [{ kind: 'setting', node, name: 'rdbcompression', before, during: 'no' }] : []),
+    ]);
+  const note = { topology, at, creator, changes };
+  return isNote(note) ? note : undefined;
+}
+
+const isSavedSettings = objectWith<SavedSettings>({
+  config: optional(recordOf(isString)),
+  users: optional(recordOf(listOf(isString))),
+  configured: optional(recordOf(isString)),
+});
+
+export function readSavedSettings(json: string | undefined): SavedSettings | undefined {
+  const value = parseJson(json);
+  return isSavedSettings(value) ? value : undefined;
+}

@@ -1,0 +1,178 @@
+/** Undoes temporary changes, whichever process made them. */
+
+import { listAllContainers } from '../../core/docker/containers/list-containers';
+import {
+  type NoteHome,
+  readSavedSettingsOf,
+  removeChangeNote,
+  writeChangeNote,
+} from '../../core/docker/records/change-notes';
+import { hasVolume } from '../../core/docker/volumes/volumes';
+import { errorMessage } from '../../core/model/failure';
+import {
+  type ChangedNode,
+  type ChangeNote,
+  isChangeOf,
+  type SavedSettings,
+  type TemporaryChange,
+} from '../../core/model/observed/change-note';
+import type { NodeSnapshot } from '../../core/model/snapshot';
+import { type Text, text } from '../../core/model/text';
+import type { NodeControl } from '../../core/monitor/roles';
+import { admitClients } from '../backup/lockout/admit-clients';
+import { isForeseen, type Server as ListedNode, ownConnection } from '../nodes/node-handle';
+import { settleAll } from '../nodes/wait';
+import { type RestoredSettings, undoRestart, withoutClearPassword } from './undo-restart';
+import { undoSettings } from './undo-setting';
+
+/** What became of the changes of one node. */
+export interface UndoResult {
+  readonly node: NodeSnapshot;
+  readonly changes: readonly TemporaryChange[];
+  /** The names of the settings that were set back. */
+  readonly settings?: readonly string[];
+  /** Whether clients were still locked out. */
+  readonly wasLocked?: boolean;
+  readonly restart?: RestoredSettings | undefined;
+  /** Set if the changes are still to be undone. */
+  readonly isPending?: boolean;
+  /** Why they are, unless the node is stopped. */
+  readonly problem?: string | Text | undefined;
+}
+
+export interface UndoOptions {
+  /** Whether the operation that made the changes has ended. */
+  readonly isLeft: boolean;
+  /** For a restart; read from the note if missing. */
+  readonly saved?: SavedSettings | undefined;
+  /** The ids of the nodes that the caller has just started. */
+  readonly started?: readonly string[] | undefined;
+}
+
+export function findChangedNode({ store }: NodeControl, change: ChangedNode): ListedNode | undefined {
+  const all = store.topologies.flatMap((topology) => topology.nodes.map((node) => ({ topology, node })));
+  return all.find(({ node }) => node.container && isChangeOf(change, node));
+}
+
+/** Where to keep the note of some changes; undefined if none of their nodes has a container. */
+export function homeOf(monitor: NodeControl, changes: readonly ChangedNode[]): NoteHome | undefined {
+  for (const change of changes) {
+    const { topology, node } = findChangedNode(monitor, change) ?? {};
+    if (topology && node?.container) return { topology, beside: node.container };
+  }
+  return undefined;
+}
+
+/**
+ * Undoes the changes of a note, and removes it. Those of nodes that are down or fail stay noted, for a later command.
+ * @throws Failure if the engine does not respond
+ */
+export async function undoNote(
+  monitor: NodeControl,
+  note: ChangeNote,
+  options: UndoOptions,
+): Promise<UndoResult[]> {
+  const engine = await monitor.connect();
+  const changes = await withoutObsolete(monitor, note.changes);
+  const home = homeOf(monitor, changes);
+  const hasFile = home && changes.some(({ kind }) => kind === 'restart');
+  const saved = options.saved ?? (hasFile ? await readSavedSettingsOf(engine, home, note) : undefined);
+  const results = await undoChanges(monitor, changes, note.at, { ...options, saved });
+  const pending = changes.filter((one) => !results.some((to) => !to.isPending && to.changes.includes(one)));
+  const isSame = pending.length > 0 && pending.length === note.changes.length && note.creator === undefined;
+  if (isSame || (pending.length > 0 && !home)) return results;
+  // If the note is gone, another process has taken over.
+  if (home && pending.length > 0 && (await hasVolume(engine, note.volume))) {
+    const rest = { topology: note.topology, at: note.at, creator: undefined, changes: pending };
+    await writeChangeNote(engine, home, rest, saved && withoutClearPassword(saved));
+  }
+  await removeChangeNote(engine, note);
+  return results;
+}
+
+/**
+ * Leaves out the changes of nodes that were removed, and of containers that the user has replaced. A node of ours keeps
+ * its files in a new container, and a repair keeps the old container until the new one has its settings.
+ */
+export async function withoutObsolete(
+  monitor: NodeControl,
+  changes: readonly TemporaryChange[],
+): Promise<TemporaryChange[]> {
+  const isCurrent = (change: TemporaryChange): boolean => {
+    const { node, topology } = findChangedNode(monitor, change) ?? {};
+    // The volume of a node whose container was pruned is still there.
+    if (!node) return monitor.store.findNode(change.node)?.topology.origin === 'created';
+    const isSameContainer = change.container === undefined || change.container === node.container?.id;
+    return isSameContainer || topology?.origin === 'created' || change.kind === 'lockout';
+  };
+  const rows = changes.every(isCurrent) ? [] : await listAllContainers(await monitor.connect());
+  return changes.filter((one) => isCurrent(one) || rows.some(({ facts }) => facts.id === one.container));
+}
+
+/** @param at when they were noted, ms since 1970 @returns a result for each of their nodes that is listed */
+export function undoChanges(
+  monitor: NodeControl,
+  changes: readonly TemporaryChange[],
+  at: number,
+  options: UndoOptions,
+): Promise<UndoResult[]> {
+  const byNode = Map.groupBy(changes, (change) => findChangedNode(monitor, change)?.node);
+  return settleAll(
+    [...byNode].flatMap(([node, its]) => (node ? undoOn(monitor, node, its, at, options) : [])),
+  );
+}
+
+async function undoOn(
+  monitor: NodeControl,
+  node: NodeSnapshot,
+  changes: readonly TemporaryChange[],
+  at: number,
+  { isLeft, saved, started = [] }: UndoOptions,
+): Promise<UndoResult> {
+  const state = node.container?.state;
+  if (state !== 'running')
+    return { node, changes, isPending: true, problem: state === 'paused' ? text('paused') : undefined };
+  try {
+    using connection = ownConnection(monitor, node);
+    const server = { name: node.name, connection };
+    const change = changes.find((one) => one.kind === 'restart');
+    const isJustStarted = started.includes(node.id);
+    const restart =
+      change &&
+      saved &&
+      (await undoRestart(monitor, { node, server, change, saved, at, isLeft, isJustStarted }));
+    const lockout = changes.find((one) => one.kind === 'lockout');
+    const wasLocked = lockout !== undefined && (await admitClients(monitor, node, server, lockout.loader));
+    const ofSettings = changes.filter((one) => one.kind === 'setting');
+    const settings = await undoSettings(monitor, node, server, ofSettings, at);
+    return { node, changes, settings, wasLocked, restart };
+  } catch (error) {
+    if (!isForeseen(error)) throw error;
+    return { node, changes, isPending: true, problem: errorMessage(error) };
+  }
+}
+
+/** A sentence for each node that runs or is paused, and still has its changes. */
+export const describeProblems = (results: readonly UndoResult[]): Text[] =>
+  results.flatMap(({ node, changes, problem }) => {
+    if (problem === undefined) return [];
+    return changes.some(({ kind }) => kind === 'lockout')
+      ? text(
+          'After a restore or import, {0} may still refuse reads and writes ({1}). The next operation on the topology tries again to allow them.',
+          node.name,
+          problem,
+        )
+      : text(
+          'The settings of {0} could not be set back ({1}). The next operation on the topology tries again.',
+          node.name,
+          problem,
+        );
+  });
+
+/** A sentence about the settings and users that a restarted server has rejected. */
+export function describeRefusals({ node, restart }: UndoResult): Text[] {
+  const list = restart?.refused.map(({ name, why }) => `${name} (${why})`).join(', ');
+  return list
+    ? [text('These settings of {0} could not be restored after its restart: {1}.', node.name, list)]
+    : [];
+}

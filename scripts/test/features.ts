@@ -28,6 +28,11 @@ const FEATURES: readonly (readonly [words: string, ...tests: Tests])[] = [
   ['console|paste', 'learn/console/', 'console pasted-cluster'],
   ['create|wizard', 'topologies/create/ topologies/create/users/', 'create- cancel'],
   ['published-ports?|own-container', 'cli/machines/late-ports', 'desktop'],
+  [
+    'temporary-changes|change-notes?|left-changes',
+    'topologies/temporary-changes/ topologies/backup/lockout drills/drill/',
+  ],
+  ['write-blocks|keep-overwritten', 'diagnosis/repair/no-harm/late-writes compose/keep-data'],
   ['topology-files?', 'topologies/create/from-file cli/apply', 'topology-file'],
   ['discovery', 'diagnosis/discovery/ diagnosis/repair/no-harm/ learn/exercises/write-up', 'found'],
   [

@@ -5,6 +5,7 @@ import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import type { Diagnoser, Provisioner } from '../../core/monitor/roles';
 import { nodeByRef } from '../../topologies/failover/failover-plan';
+import type { WriteBlocks } from '../../topologies/nodes/write-blocks';
 import type { ResolveConflict } from './plans/repair-plan';
 import type { RepairStep } from './plans/repair-step';
 
@@ -23,6 +24,8 @@ export interface RunningRepair extends RepairContext {
   readonly remarks: Text[];
   /** About the keys whose two values both stay. They fail the repair at its end. */
   readonly conflicts: Failure[];
+  /** Keeps writes from the nodes whose data the repair replaces. */
+  readonly blocks: WriteBlocks;
 }
 
 export interface StepContext extends RunningRepair {

@@ -25,6 +25,7 @@ import { promotions, shardFor } from '../../topologies/failover/plan-failover';
 import { promote } from '../../topologies/failover/promote';
 import { runFailover } from '../../topologies/failover/run-failover';
 import { explained } from '../../topologies/nodes/node-handle';
+import { WriteBlocks } from '../../topologies/nodes/write-blocks';
 import { finishAddition, removeAddition } from '../../topologies/scaling/add-nodes';
 import { finishMigration, undoMigration } from '../../topologies/slots/close-migration';
 import { finishCreation } from '../../topologies/start-stop/bring-up';
@@ -32,6 +33,7 @@ import { reconnectNode, restartNodes, startNodes, unpauseNodes } from '../../top
 import { resumeSentinels } from '../../topologies/start-stop/misled-sentinels';
 import { releaseHolds } from '../../topologies/start-stop/release-holds';
 import { confirmStarted } from '../../topologies/verify/node-states';
+import { awaitDiscards } from './await-discards';
 import { seen, waitForCondition } from './await-effect';
 import { type Planned, plansIn, type RepairPlan } from './plans/repair-plan';
 import { type JoinStep, type PromoteStep, type RepairStep, shownStep, writesFile } from './plans/repair-step';
@@ -67,9 +69,11 @@ export async function runRepair(
       plan.losses ?? [],
       nothingChanged(text('If you go on, data that would be lost is backed up first.')),
     );
-    const remarks = await keepOverwritten({ ...context, topology, operation }, plan.overwrites ?? []);
+    const task = { ...context, topology, operation };
+    await using blocks = new WriteBlocks(task);
+    const remarks = await keepOverwritten(task, plan.overwrites ?? [], blocks);
     const conflicts: Failure[] = [];
-    const repair = { ...context, operation, remarks, conflicts };
+    const repair = { ...context, operation, remarks, conflicts, blocks };
     for (const [i, step] of plan.steps.entries()) {
       throwIfCancelled(operation.signal);
       // Keys that belong to other masters still return, but a slot with two values of a key has to stay open.
@@ -81,6 +85,7 @@ export async function runRepair(
       });
     }
     if (conflicts[0]) throw conflicts[0];
+    await awaitDiscards(repair, topologyId, plan.overwrites ?? []);
     // Say the plan already warns that a node cannot save its config file,
     // and another step on that node runs into the same obstacle. The user is told only once.
     const known = plan.steps.flatMap((step) =>
@@ -104,6 +109,7 @@ async function runStep(repair: RunningRepair, topologyId: string, step: RepairSt
   if (hindrance) throw new Failure(hindrance);
   const act = async (): Promise<void> => {
     await operation.proveLock?.();
+    repair.blocks.confirm();
     await doStep(context, step);
   };
   await act();

@@ -14,17 +14,21 @@ import type { NodeConnection } from '../../core/redis/connection';
 import { NoReply, type Reply, ServerError } from '../../core/redis/reply';
 import { timeLimits } from '../../core/time-limits';
 import { FOLLOW_NOBODY, PROMOTE, type RedisCommand } from '../../topologies/failover/failover-plan';
-import { retryable, type Task } from '../../topologies/nodes/node-handle';
+import { retryable } from '../../topologies/nodes/node-handle';
 import { readStartConfigs, saveSettings } from '../../topologies/nodes/start-config';
 import { type CommandStep, changesOf, PASSWORD, shownCommand } from './plans/repair-step';
+import type { StepContext } from './repair-context';
 
 /**
  * Sends a step's commands to its node, and saves what they change.
  * @returns why a restart may undo that; undefined if nothing was found
  * @throws Failure with the node, the command and the server's reply; connection errors
  */
-export async function sendCommands(task: Task, step: CommandStep): Promise<SaveObstacle | undefined> {
-  const { monitor, topology } = task;
+export async function sendCommands(
+  context: StepContext,
+  step: CommandStep,
+): Promise<SaveObstacle | undefined> {
+  const { monitor, topology, blocks } = context;
   const logins = await loginsFor(monitor, topology, step);
   const wanted = [...step.commands, ...(logins.sentinel ? (step.withPassword ?? []) : [])];
   const commands = wanted.map((command) => {
@@ -35,14 +39,20 @@ export async function sendCommands(task: Task, step: CommandStep): Promise<SaveO
   const start = step.savesTo && (await readStartConfigs(monitor, topology)).get(step.node.id);
   const connection = await monitor.connectionTo(step.node.id);
   await stepDown(connection, step, topology);
-  const replies = await connection.batch(commands, timeLimits.batchReply).catch(async (error: unknown) => {
-    if (await areInEffect(connection, commands)) return [];
-    const what =
-      error instanceof NoReply
-        ? text('{0} did not reply, and may or may not have executed the commands', step.node.name)
-        : text('Commands could not be sent to {0}', step.node.name);
-    throw retryable(what, error);
-  });
+  const [before, after] = commands.some(([name]) => name === 'FLUSHALL')
+    ? blocks.exemption(step.node)
+    : [[], []];
+  const sent = connection.batch([...before, ...commands, ...after], timeLimits.batchReply);
+  const replies = await sent
+    .then((all) => all.slice(before.length, all.length - after.length))
+    .catch(async (error: unknown) => {
+      if (await areInEffect(connection, commands)) return [];
+      const what =
+        error instanceof NoReply
+          ? text('{0} did not reply, and may or may not have executed the commands', step.node.name)
+          : text('Commands could not be sent to {0}', step.node.name);
+      throw retryable(what, error);
+    });
   const errors = replies.map(refusal);
   let obstacle: SaveObstacle | undefined;
   for (const [i, words] of errors.entries()) {

@@ -4,20 +4,45 @@ import { formatCount } from '../../core/model/format';
 import { refuseLoss } from '../../core/model/operation-context';
 import type { NodeSnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
-import { findNodeByName } from '../../core/model/topology';
+import { findNodeByName, observedRole } from '../../core/model/topology';
 import { ServerError } from '../../core/redis/reply';
 import { backUpNode } from '../backup/create-backup';
 import { countOwnKeys, reading } from '../compare-data/compare-contents';
 import { explained, type Task } from '../nodes/node-handle';
+import type { WriteBlocks } from '../nodes/write-blocks';
 import { ShardReader } from '../start-stop/newest-copy/shard-reader';
 
 /**
  * Backs up the nodes whose data is about to be replaced, unless it is proven that the node which replaces it has all of it.
+ * @param blocks gets those that take writes, and must be kept until their data has been replaced
  * @returns a remark about each of those
  * @throws LossRefused, Failure, Cancelled
  */
-export async function keepOverwritten(task: Task, overwrites: readonly Overwrite[]): Promise<Text[]> {
-  const { monitor, topology, operation } = task;
+export async function keepOverwritten(
+  task: Task,
+  overwrites: readonly Overwrite[],
+  blocks: WriteBlocks,
+): Promise<Text[]> {
+  const nodes = overwrites.map(({ node }) => findNodeByName(task.topology, node));
+  // The clients of a master are not disturbed for an operation that is going to be refused.
+  const mayBeRefused = overwrites.some(
+    ({ node, needsConsent }) =>
+      needsConsent && observedRole(findNodeByName(task.topology, node)) === 'master',
+  );
+  if (mayBeRefused && !task.operation.acceptLoss) await compare(task, overwrites);
+  for (const node of nodes) if (node.answer.kind === 'data') await blocks.add(node);
+  const { differing, hasLosses } = await compare(task, overwrites);
+  const remarks: Text[] = [];
+  for (const node of differing) remarks.push(await backUp(task, node, blocks.has(node), hasLosses));
+  blocks.confirm();
+  return remarks;
+}
+
+/** Finds the nodes that need a backup. @throws LossRefused, Failure, Cancelled */
+async function compare(
+  { monitor, topology, operation }: Task,
+  overwrites: readonly Overwrite[],
+): Promise<{ differing: ReadonlySet<NodeSnapshot>; hasLosses: boolean }> {
   const differing = new Set<NodeSnapshot>();
   const losses: Text[] = [];
   for (const overwrite of overwrites) {
@@ -41,9 +66,7 @@ export async function keepOverwritten(task: Task, overwrites: readonly Overwrite
       text('It is unknown which node has the newer data. If you continue, a backup is made first.'),
     ),
   );
-  const remarks: Text[] = [];
-  for (const node of differing) remarks.push(await backUp(task, node, losses.length > 0));
-  return remarks;
+  return { differing, hasLosses: losses.length > 0 };
 }
 
 /** None if the other node has all of its keys. Whether its further keys were deleted here, only the backup can show. */
@@ -74,10 +97,10 @@ async function lossOf({ monitor, operation }: Task, node: NodeSnapshot, by: Node
 }
 
 /** @param isPromised whether the user has accepted the loss because there would be a backup */
-async function backUp(task: Task, node: NodeSnapshot, isPromised: boolean): Promise<Text> {
+async function backUp(task: Task, node: NodeSnapshot, isPaused: boolean, isPromised: boolean): Promise<Text> {
   const { monitor, topology, operation } = task;
   try {
-    const { name } = await backUpNode(monitor, topology, node, operation);
+    const { name } = await backUpNode(monitor, topology, node, operation, { isPaused });
     return text('The previous data of {0} is in the backup “{1}”.', node.name, name);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;

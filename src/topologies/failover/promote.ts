@@ -20,6 +20,7 @@ import {
   type Task,
 } from '../nodes/node-handle';
 import { settleAll } from '../nodes/wait';
+import { WriteBlocks } from '../nodes/write-blocks';
 import { recordConsent } from '../start-stop/newest-copy/record-stop';
 import { releaseHolds } from '../start-stop/release-holds';
 import { checkReadiness, readConsequences, replicaOfRefusal } from './check-readiness';
@@ -109,11 +110,13 @@ async function carryOut(task: Task, promotion: Promotion, isForStart: boolean): 
   const readiness = await checkReadiness(task, { to, others, isForStart }).catch(
     failWith(text('{0} was not promoted', to.name)),
   );
-  steps.remarks.push(...(await keepOverwritten(task, promotion.overwrites)));
+  await using blocks = new WriteBlocks(task);
+  steps.remarks.push(...(await keepOverwritten(task, promotion.overwrites, blocks)));
   // Comparing takes time, in which the master may have returned or been replaced.
   if (promotion.overwrites.length > 0) planned(await monitor.query(topology.id), promotion.to.id, method);
   const saveRoles = await prepareSavingRoles(task);
   throwIfCancelled(operation.signal);
+  blocks.confirm();
   const engine = await monitor.connect();
   const fenced = topology.nodes.find((n) => n.id === promotion.fenced?.id);
   if (fenced) {

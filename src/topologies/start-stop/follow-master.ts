@@ -22,6 +22,7 @@ import { StepLog } from '../failover/switch-roles';
 import { explained, type Task } from '../nodes/node-handle';
 import { readInfo } from '../nodes/node-state';
 import { readSettings } from '../nodes/server-settings';
+import { WriteBlocks } from '../nodes/write-blocks';
 import { examine, hasBeenMaster, withReply } from './newest-copy/read-member';
 import { placeOf } from './roles-at-start';
 
@@ -60,8 +61,10 @@ export async function follow(follower: Follower, master: NodeSnapshot): Promise<
       ? versionOf(info) !== versionOf(judged)
       : !(typeof reply === 'string' && (isUnchanged(info) || hasRunNoWrite(info)));
     const isAtRisk = needsBackup || (info.get('role') === 'master' && hasNewWrites);
-    const said = isAtRisk ? await keepData(follower, master) : undefined;
+    await using blocks = new WriteBlocks(follower);
+    const said = isAtRisk ? await keepData(follower, master, blocks) : undefined;
     await lendLogin(monitor, master, node);
+    blocks.confirm();
     await connection.run(replicaOfCommand(place));
     await connection.batch([DROP_CLIENTS, RELEASE, ...(savesRole ? [REWRITE] : [])]);
     return said;
@@ -90,13 +93,15 @@ export async function followIfPromoted(
 }
 
 /** A pause of writes could expire during the backup, so the node is a replica of nobody meanwhile. */
-async function keepData(follower: Follower, master: NodeSnapshot): Promise<Text> {
+async function keepData(follower: Follower, master: NodeSnapshot, blocks: WriteBlocks): Promise<Text> {
   const { monitor, topology, operation, node } = follower;
   const connection = await monitor.connectionTo(node.id);
   await connection.run(FOLLOW_NOBODY);
   await connection.batch([DROP_CLIENTS, RELEASE]);
+  // With `replica-read-only no`, it would still take writes.
+  await blocks.add(node);
   const asked = withReply(node, await readInfo(monitor, node, 'all'));
-  const { name } = await backUpNode(monitor, topology, asked, operation);
+  const { name } = await backUpNode(monitor, topology, asked, operation, { isPaused: blocks.has(node) });
   return text(
     '{0} {1}',
     text('{0} may have writes that {1} lacks.', node.name, master.name),

@@ -30,6 +30,7 @@ import type { EngineAccess, NodeControl, Provisioner, TopologyReader } from '../
 import { discardSyncSnapshots } from '../backup/snapshots/data-files';
 import type { Remark, Server, Task } from '../nodes/node-handle';
 import { forEachLimit, NotYet, waitUntil } from '../nodes/wait';
+import { WriteBlocks } from '../nodes/write-blocks';
 import { rebuildTopology } from '../rebuild/rebuild-topology';
 import { confirmStarted } from '../verify/node-states';
 import { assertStoppable } from './assert-stoppable';
@@ -224,6 +225,7 @@ export async function stopNodes(
   const alsoDown = withNeighbors(monitor, nodesOf(monitor, nodeIds));
   const topologies = topologiesOf(monitor, alsoDown).map(({ id }) => id);
   const remarks: Remark[] = [];
+  await using blocks = new WriteBlocks(work);
   for (const id of topologies) {
     // A replica may still be held for a master that Docker has brought back, and is needed as its successor now.
     await releaseHolds(work, id);
@@ -232,7 +234,7 @@ export async function stopNodes(
       .filter((node) => alsoDown.includes(node.id))
       .map((node) => ({ node, topology }));
     await assertStoppable(work, servers);
-    remarks.push(...(await beforeStop({ ...work, topology }, alsoDown, mayLoseData)));
+    remarks.push(...(await beforeStop({ ...work, topology }, alsoDown, mayLoseData, blocks)));
     remarks.push(...(await finishOpenSlots({ ...work, topology }, alsoDown)));
   }
   const turnOf = ({ container }: NodeSnapshot): number => {
@@ -259,6 +261,7 @@ export async function stopNodes(
       if (stopped.length > 0) await notRunning(monitor, stopped, operation.signal);
       const servers = await serversIn(monitor, wave);
       const stop: Act = async (_, id) => {
+        blocks.confirm(idsOf(servers.map(({ node }) => node)));
         if (await stopContainerOf(work, id, servers, { alsoDown, mayLoseData }, remarks))
           awaitsFailover = true;
         stopped.push(...idsOf(nodes.filter(({ container }) => container?.id === id)));
@@ -335,7 +338,8 @@ export async function restartNodes(
   const replicas = await replicaWaits({ monitor, operation }, isFault ? [] : nodeIds);
   const restart = async (id: string): Promise<void> => {
     await replicas.before(id);
-    remarks.push(...(await beforeRestart({ monitor, operation }, id, mayLoseData.includes(id))));
+    await using blocks = new WriteBlocks({ monitor, operation });
+    remarks.push(...(await beforeRestart({ monitor, operation }, id, mayLoseData.includes(id), blocks)));
     // A stopped node is only started, which can still be refused.
     const comesBack = nodesOf(monitor, [id]).some(isUp);
     const start = async (): Promise<void> => {

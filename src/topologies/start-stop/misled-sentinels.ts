@@ -35,6 +35,7 @@ import { newMasterRef } from '../failover/master-address';
 import { notEverySentinel, tellSentinels } from '../failover/sentinel-failover';
 import { connectNodes, explained, isForeseen, type Remark, type Task } from '../nodes/node-handle';
 import { NotYet, settleAll, waitUntil } from '../nodes/wait';
+import { WriteBlocks } from '../nodes/write-blocks';
 
 /** A DNS lookup that hangs ends within this time. In ms. */
 const ANSWERS_MS = 30_000;
@@ -232,9 +233,11 @@ async function mayDemote(
 async function demote(task: Task, rivals: readonly NodeSnapshot[], master: NodeSnapshot): Promise<Text[]> {
   const { monitor, topology, operation } = task;
   const overwrites = rivals.map(({ id }) => ({ node: id, by: master.id, needsConsent: false }));
-  const remarks = await keepOverwritten(task, overwrites);
+  await using blocks = new WriteBlocks(task);
+  const remarks = await keepOverwritten(task, overwrites, blocks);
   for (const { id, name } of rivals) {
     await operation.proveLock?.();
+    blocks.confirm();
     try {
       const connection = await monitor.connectionTo(id);
       await connection.run(replicaOfCommand(newMasterRef(topology, master)));

@@ -12,6 +12,7 @@ import { rest } from '../../core/wait';
 import { PROMOTE } from '../failover/failover-plan';
 import { explained, failWith, isServerTrouble, type Remark, type Task } from '../nodes/node-handle';
 import { reportingWait, settleAll } from '../nodes/wait';
+import { WriteBlocks } from '../nodes/write-blocks';
 import { ClientGate } from './client-gate';
 import { afterClusterElection, replicasOfAbsent } from './elections';
 import { type AfterStart, follow, followIfPromoted, leaveOldMaster, roleNotSet } from './follow-master';
@@ -46,6 +47,7 @@ export class Return implements Task {
   #plans: readonly ShardPlan[] = [];
   readonly #guard: SentinelGuard;
   readonly #gate: ClientGate;
+  readonly #blocks: WriteBlocks;
   /** Ids of the paused nodes whose data can be backed up only once they are awake. */
   readonly #backUpLater: string[] = [];
   /** The sentinels wait until they can have noticed that a replica is held back. */
@@ -69,6 +71,7 @@ export class Return implements Task {
     const isGuarded = topology.shape === 'sentinel' && !this.#isLesson;
     this.#guard = new SentinelGuard({ monitor, topology, operation }, isGuarded ? nodeIds : []);
     this.#gate = new ClientGate(monitor, topology, this.#starting);
+    this.#blocks = new WriteBlocks({ monitor, operation });
   }
 
   /** Exercises and drills are about what the servers do by themselves. */
@@ -174,7 +177,9 @@ export class Return implements Task {
         stepsOf(steps, 'follow').some((step) => step.node === node);
       this.#backUpLater.push(...steps.filter(canWait).map(({ node }) => node));
       const atOnce = steps.filter((step) => !canWait(step));
-      this.#remarks.push(...(await backUpDoubtful(reader, atOnce).finally(() => reader.close())));
+      this.#remarks.push(
+        ...(await backUpDoubtful(reader, atOnce, this.#blocks).finally(() => reader.close())),
+      );
       for (const { node } of stepsOf(steps, 'giveUp')) await recordConsent(reader, reader.node(node));
       for (const replica of stepsOf(steps, 'hold').map(({ node }) => reader.node(node))) {
         await operation.proveLock?.();
@@ -251,6 +256,7 @@ export class Return implements Task {
 
   /** Runs right before some of the nodes are started, unpaused or reconnected. @throws Failure, Cancelled */
   async beforeStart(nodeIds: readonly string[]): Promise<void> {
+    this.#blocks.confirm();
     await this.#cancelPromotions(this.#guard.startingAmong(nodeIds));
     for (const { reader } of this.#plans)
       for (const node of reader.shard.nodes.filter(({ id }) => nodeIds.includes(id))) {
@@ -351,6 +357,7 @@ export class Return implements Task {
 
   /** Runs at the end, whatever happened. @returns all remarks @throws Failure */
   async end(waitMs: number): Promise<Remark[]> {
+    await this.#blocks[Symbol.asyncDispose]();
     await this.#gate.end();
     // Without the lock, the holds may be those of an operation that is under way.
     const hasRecords = this.#hasRecords || this.#guard.hasHolds;

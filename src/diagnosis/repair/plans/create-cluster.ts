@@ -112,7 +112,11 @@ const emptying = ([copy, original]: readonly [Clustered, Clustered]): RepairStep
   kind: 'command',
   what: text('{0} deletes its copy of the data of {1}', copy.node.name, original.node.name),
   node: copy.place,
-  commands: [['FLUSHALL'], ['CLUSTER', 'FLUSHSLOTS']],
+  // Without ASYNC, Redis 8 serves other clients before the next command.
+  commands: [
+    ['FLUSHALL', 'ASYNC'],
+    ['CLUSTER', 'FLUSHSLOTS'],
+  ],
   unless: (now) => {
     const present = nodeByRef(now, original.place);
     return present && runIdOf(present) === runIdOf(original.node)

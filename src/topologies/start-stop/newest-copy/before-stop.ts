@@ -16,6 +16,7 @@ import { assertNoOpenSlots, shardFor } from '../../failover/plan-failover';
 import { runFailover } from '../../failover/run-failover';
 import type { Remark, Task, Work } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
+import type { WriteBlocks } from '../../nodes/write-blocks';
 import { finishMigration } from '../../slots/close-migration';
 import { holdReplica, NOTICED_MS } from '../holds';
 import { knowsOpenSlots } from '../succession';
@@ -108,6 +109,7 @@ export async function beforeStop(
   { monitor, topology, operation }: Task,
   nodeIds: readonly string[],
   mayLoseData: readonly string[],
+  blocks: WriteBlocks,
 ): Promise<Remark[]> {
   const readers = shardsOf(topology, nodeIds).map(
     (shard) => new ShardReader(monitor, topology, shard, operation),
@@ -122,7 +124,7 @@ export async function beforeStop(
     refuseLoss(operation, warningsAbout(dropped), text('Nothing was changed.'));
     const remarks: Remark[] = [];
     for (const { reader, steps } of plans) {
-      remarks.push(...(await backUpDoubtful(reader, steps)));
+      remarks.push(...(await backUpDoubtful(reader, steps, blocks)));
       if (!hasMaster(reader.shard)) await guardElection(reader, steps);
     }
     return remarks;
@@ -149,7 +151,12 @@ async function guardElection(reader: ShardReader, steps: Plan['steps']): Promise
  * @param mayLoseData whether the user has agreed to lose the keys of this node ({@link lossByRestarting})
  * @throws LossRefused, Failure, Cancelled; the node must not be restarted then
  */
-export async function beforeRestart(work: Work, nodeId: string, mayLoseData: boolean): Promise<Remark[]> {
+export async function beforeRestart(
+  work: Work,
+  nodeId: string,
+  mayLoseData: boolean,
+  blocks: WriteBlocks,
+): Promise<Remark[]> {
   const { monitor, operation } = work;
   const found = monitor.store.findNode(nodeId);
   if (!found) return [];
@@ -169,7 +176,7 @@ export async function beforeRestart(work: Work, nodeId: string, mayLoseData: boo
         continue;
       }
       if (!mayLoseData) refuseRestart(reader, node, plan);
-      const remarks = operation.acceptLoss ? [] : await backUpDoubtful(reader, plan.steps);
+      const remarks = operation.acceptLoss ? [] : await backUpDoubtful(reader, plan.steps, blocks);
       if (stepsOf(plan.steps, 'handOver').length > 0) return [await handOver(reader, node)];
       if (!hasMaster(shard)) {
         const stop = await reader.plan({ kind: 'stop', nodes: [nodeId], acceptsLoss: true, comesBack: true });

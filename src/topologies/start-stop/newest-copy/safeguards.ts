@@ -10,19 +10,27 @@ import { includesSlot } from '../../../core/model/slot-ranges';
 import { keySlotOfBytes } from '../../../core/model/slots/key-slot';
 import type { NodeSnapshot } from '../../../core/model/snapshot';
 import { joinTexts, type Text, text } from '../../../core/model/text';
-import { containerOf, dataNodes } from '../../../core/model/topology';
+import { containerOf, dataNodes, rootMaster } from '../../../core/model/topology';
 import { backUpNode } from '../../backup/create-backup';
 import { infoOf, scanKeys } from '../../compare-data/keyspace';
 import { explained, type Remark, type Task } from '../../nodes/node-handle';
 import { DELETES_STRANDED_KEYS } from '../../nodes/stranded-keys';
 import { settleAll } from '../../nodes/wait';
+import type { WriteBlocks } from '../../nodes/write-blocks';
 import { type Step, stepsOf, stopMasterFirst } from './decision';
 import { clusterViewOf } from './find-shards';
 import { withReply } from './read-member';
 import { ShardReader } from './shard-reader';
 
-/** @throws LossRefused if a backup fails; Failure, Cancelled */
-export async function backUpDoubtful(reader: ShardReader, steps: readonly Step[]): Promise<Remark[]> {
+/**
+ * @param blocks gets the nodes that take writes, and must be kept until they have stopped or copied another node
+ * @throws LossRefused if a backup fails; Failure, Cancelled
+ */
+export async function backUpDoubtful(
+  reader: ShardReader,
+  steps: readonly Step[],
+  blocks: WriteBlocks,
+): Promise<Remark[]> {
   const { monitor, topology, operation } = reader;
   const remarks: Remark[] = [];
   for (const step of stepsOf(steps, 'backUp')) {
@@ -46,9 +54,13 @@ export async function backUpDoubtful(reader: ShardReader, steps: readonly Step[]
         say(text('Its data files were not found, so they were neither compared nor backed up.'));
       else {
         await operation.proveLock?.();
+        if (!loaded && !passesWritesOn(reader, node, other)) await blocks.add(node);
         const judged = reader.judged(node.id);
         const source = judged && !loaded ? withReply(node, judged) : node;
-        const { name } = await backUpNode(monitor, topology, source, operation, { standIn: loaded });
+        const { name } = await backUpNode(monitor, topology, source, operation, {
+          standIn: loaded,
+          isPaused: blocks.has(node),
+        });
         say(text('The previous data of {0} is in the backup “{1}”.', node.name, name));
       }
     } catch (error) {
@@ -66,6 +78,14 @@ export async function backUpDoubtful(reader: ShardReader, steps: readonly Step[]
     }
   }
   return remarks;
+}
+
+/** Whether the other node replicates a master, and so gets its further writes before that one stops. */
+function passesWritesOn({ topology }: ShardReader, node: NodeSnapshot, other: NodeSnapshot): boolean {
+  const { answer } = other;
+  const isLinked =
+    answer.kind === 'data' && answer.replication.role === 'replica' && answer.replication.link === 'up';
+  return isLinked && rootMaster(other, topology)?.id === node.id;
 }
 
 /* After an interrupted slot move, a master may have keys in slots that it does not own. Newer servers delete those as they start. */

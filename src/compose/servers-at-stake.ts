@@ -9,7 +9,7 @@ import { changedMembers } from './edit/edit-effects';
 import { mountAt } from './read/container-files';
 import type { Project } from './read/model';
 import { directivesNamed, settingOf } from './read/service-start';
-import { dataFolder } from './saved-data';
+import { dataFolder, keepsData, wantsAof } from './saved-data';
 import { isSame, isServer, type Member, memberOf, projectOf, type Setup, settingText } from './setup';
 
 /**
@@ -63,15 +63,22 @@ function withDependents(changed: readonly Member[], { members }: Setup): Member[
 function describe(member: Member, before: Setup, after: Setup): ServerAtStake {
   const { service, baseImage } = member;
   const { name, folder } = projectOf(before, service) as Project;
-  const folders = [member, memberOf(after, service) ?? member].flatMap(foldersOf);
+  const next = memberOf(after, service) ?? member;
+  const folders = firstOfEach([member, next].flatMap(foldersOf), (one) => JSON.stringify(one));
   const modules = isServer(member) ? directivesNamed(member.start, 'loadmodule') : [];
   return {
     project: { name, folder },
     service: service.name,
     images: [service.image || `${name}-${service.name}`, baseImage].filter(Boolean),
     modules: modules.map(({ words }) => ['loadmodule', ...words.slice(1).map(({ value }) => value)]),
-    folders: firstOfEach(folders, (one) => JSON.stringify(one)),
+    folders,
+    reloads: folders.length === 1 ? reloadOf(next) : undefined,
   };
+}
+
+function reloadOf(member: Member): ServerAtStake['reloads'] {
+  if (!isServer(member) || mayReplicate(member) || !keepsData(member)) return undefined;
+  return wantsAof(member) ? 'aof' : 'rdb';
 }
 
 function foldersOf(member: Member): DataFolder[] {

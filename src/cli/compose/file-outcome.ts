@@ -1,12 +1,13 @@
 import { engineOf, writeAfterBackups } from '../../compose/projects/keep-data';
 import { plainNextStart } from '../../compose/projects/plain-next-start';
-import { writePatch } from '../../compose/projects/write-patch';
+import { assertUnchanged, writePatch } from '../../compose/projects/write-patch';
 import { Cancelled, Failure, failureSentence } from '../../core/model/failure';
 import type { NextStart, Patch } from '../../core/model/observed/next-start';
 import { render, type Text, text } from '../../core/model/text';
 import type { RepairResult } from '../../diagnosis/repair/repair';
 import { inCommands } from '../core/advice';
 import type { Invocation } from '../core/invocation';
+import type { StopOptions } from './stop-option';
 
 /** The part of a repair's result that is about the user's files. */
 export interface FileOutcome {
@@ -25,7 +26,7 @@ export interface FileOutcome {
 
 /** Applies the patch for a Compose project if asked to, after a backup of the data that it could cost. */
 export async function fileOutcome(
-  { app, operation }: Invocation,
+  { app, command, operation }: Invocation,
   next: NextStart | undefined,
   writes: boolean,
 ): Promise<FileOutcome> {
@@ -36,7 +37,13 @@ export async function fileOutcome(
   if (!patch) return { ...unchanged, isDone: next.isRead && next.problems.length === 0 };
   let backups: Text[];
   try {
-    backups = await writeAfterBackups(engineOf(app), patch.atStake ?? [], operation, () => writePatch(patch));
+    backups = await writeAfterBackups(
+      engineOf(app),
+      patch.atStake ?? [],
+      operation,
+      () => writePatch(patch),
+      { stopsServers: command.opts<StopOptions>().stopServers, check: () => assertUnchanged(patch) },
+    );
   } catch (error) {
     // What was done to the servers must still be reported.
     const failure = error instanceof Cancelled ? new Failure(text('No file was changed.')) : error;

@@ -20,8 +20,9 @@ import { ACCEPT_LOSS, example, repeated, whole } from '../core/options';
 import { Output } from '../core/output';
 import { diffNotes, GITHUB_FORMAT, lintLines, TEXT_FORMAT } from './lint-lines';
 import { ignoreOption } from './rule-option';
+import { STOP_SERVERS, type StopOptions } from './stop-option';
 
-interface Options extends CommonOptions {
+interface Options extends CommonOptions, StopOptions {
   readonly file?: readonly string[];
   readonly envFile?: readonly string[];
   readonly profile?: readonly string[];
@@ -46,6 +47,7 @@ export function addCommands(program: Command): void {
       new Option('--fix-safe', 'correct the errors whose fix can change nothing else').conflicts('fix'),
     )
     .option('--fix', 'apply all fixes, also those for warnings; data that they may cost is backed up first')
+    .option(...STOP_SERVERS)
     .option(...ACCEPT_LOSS)
     .addOption(
       new Option('--diff', 'only print the patch, with passwords masked').conflicts(['fix', 'format']),
@@ -92,7 +94,7 @@ async function lint(selection: Selection, options: Options, out: Output): Promis
     const engine = new LintEngine(options, out.log);
     const operation = { signal, step: (what: Text) => out.step(what), acceptLoss: options.acceptLoss };
     try {
-      run = await fixProjects(selection, settings, engine, operation, scope);
+      run = await fixProjects(selection, settings, engine, operation, scope, options.stopServers);
     } finally {
       out.clear();
       await engine.close();

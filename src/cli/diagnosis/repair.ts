@@ -19,6 +19,7 @@ import { type RepairResult, repairTopology } from '../../diagnosis/repair/repair
 import { stepLines } from '../../topologies/failover/failover-plan';
 import { fileOutcome, hasSucceeded } from '../compose/file-outcome';
 import { type IgnoreOptions, ignoreOption } from '../compose/rule-option';
+import { STOP_SERVERS } from '../compose/stop-option';
 import { failureLines, inCommands } from '../core/advice';
 import { onTopology, performOn, withUrl } from '../core/find-topology';
 import { type Invocation, isAgreed } from '../core/invocation';
@@ -56,6 +57,7 @@ export function addCommands(program: Command): void {
     .argument('[finding]', 'its name from “status”, or its id; all if omitted')
     .option(...YES)
     .option('--write', 'apply the patch to the files of a Compose project, so that the repair outlasts “up”')
+    .option(...STOP_SERVERS)
     .addOption(ignoreOption())
     .option(...ACCEPT_LOSS)
     .action((name: string, finding: string | undefined, options: RepairOptions, command: Command) =>

@@ -5,7 +5,7 @@ import type { ServerAtStake } from '../../core/model/observed/next-start';
 import type { OperationContext } from '../../core/model/operation-context';
 import { type Text, text } from '../../core/model/text';
 import type { ProjectEngine } from '../projects/keep-data';
-import { writePatch } from '../projects/write-patch';
+import { assertUnchanged, writePatch } from '../projects/write-patch';
 import { isBeyondLimit } from '../read/limits';
 import { UnknownPath } from '../read/load';
 import { type Found, findProjects, type Selection, type Unreadable } from './find-projects';
@@ -114,6 +114,7 @@ export function planFixes(selection: Selection, options: LintOptions, scope: Run
 /**
  * Plans each fix on what those before it have written, and first backs up the data that it could cost.
  * @param operation its signal keeps further fixes from being written
+ * @param stopsServers whether running servers may be stopped with their backups
  * @throws Failure
  */
 export async function fixProjects(
@@ -122,6 +123,7 @@ export async function fixProjects(
   engine: ProjectEngine,
   operation: OperationContext,
   scope: RunScope = 'all',
+  stopsServers = false,
 ): Promise<LintRun> {
   const run = lintProjects(selection, options);
   const others = run.projects.map(({ lint }) => lint.choice);
@@ -136,7 +138,7 @@ export async function fixProjects(
     const lint = current(project);
     const attempt = lint.attempt(scope);
     const outcome = attempt.fix
-      ? await write(attempt.fix, lint, engine, operation)
+      ? await write(attempt.fix, lint, engine, operation, stopsServers)
       : refusalIn(attempt, scope);
     if (outcome?.kind === 'written') written.push(...outcome.fix.files.map(({ path }) => path));
     done.set(project, { outcome, withheld: attempt.withheld });
@@ -154,13 +156,17 @@ async function write(
   lint: ProjectLint,
   engine: ProjectEngine,
   operation: OperationContext,
+  stopsServers: boolean,
 ): Promise<FixOutcome> {
   try {
     const confirmation = await lint.confirm(fix);
     throwIfCancelled(operation.signal);
     if (confirmation.kind === 'rejected') throw new Failure(confirmation.objection);
     const { writeAfterBackups } = await import('../projects/keep-data');
-    const backups = await writeAfterBackups(engine, lint.atStakeIn(fix), operation, () => writePatch(fix));
+    const backups = await writeAfterBackups(engine, lint.atStakeIn(fix), operation, () => writePatch(fix), {
+      stopsServers,
+      check: () => assertUnchanged(fix),
+    });
     return { kind: 'written', fix, confirmation: confirmation.kind, backups };
   } catch (error) {
     const failure = error instanceof Cancelled ? new Failure(text('No file was changed.')) : error;

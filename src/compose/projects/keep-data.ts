@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import type { Application } from '../../core/application';
 import { type Endpoint, hasEngineAt, resolveEndpoint } from '../../core/docker/connection/endpoint';
 import { type Engine, within } from '../../core/docker/engine';
-import { Failure, withCause } from '../../core/model/failure';
+import { afterChanges, Failure, withCause } from '../../core/model/failure';
 import type { ServerAtStake } from '../../core/model/observed/next-start';
 import { LossRefused, type OperationContext } from '../../core/model/operation-context';
 import type { Login } from '../../core/model/secrets';
@@ -67,16 +67,42 @@ async function requireNoneOnDocker(servers: readonly ServerAtStake[], signal: Ab
   }
 }
 
+/** A fix was withheld, because running servers would lose what is written to them after their backups. */
+export class StopRefused extends Failure {
+  /** @param containers their names */
+  constructor(readonly containers: readonly string[]) {
+    const names = containers.join(', ');
+    super(
+      text(
+        'The fix could delete the keys of {0} at the next start, and a backup would lack all later writes, so no file was changed',
+        names,
+      ),
+      {
+        next: text('To back up and stop {0} now, as the next “up” would, add {1}.', names, '--stop-servers'),
+      },
+    );
+  }
+}
+
+export interface WriteOptions {
+  /** The user has agreed that running servers are stopped with their backups. */
+  readonly stopsServers?: boolean | undefined;
+  /** Runs after the backups, while no server has been stopped. If it throws, none is. */
+  readonly check?: () => void | Promise<void>;
+}
+
 /**
- * Backs up the data that some servers have on the engine, and then changes the files. If it throws, no backup is left.
+ * Backs up the data that some servers have on the engine, stops those that would take further writes, and then changes
+ * the files. If it throws before any server was stopped, no backup is left.
  * @returns a sentence for each backup, and for each that the user has agreed to do without
- * @throws LossRefused if a backup is impossible; Cancelled; what `write` throws
+ * @throws StopRefused; LossRefused if a backup is impossible; Cancelled; what `write` throws
  */
 export async function writeAfterBackups(
   source: ProjectEngine,
   servers: readonly ServerAtStake[],
   operation: OperationContext,
   write: () => Promise<void>,
+  { stopsServers = false, check }: WriteOptions = {},
 ): Promise<Text[]> {
   const remarks: Text[] = [];
   const doWithout = (what: Text, error: unknown): void => {
@@ -98,20 +124,29 @@ export async function writeAfterBackups(
     return [];
   });
   if (places.length === 0) {
+    await check?.();
     await write();
     return remarks;
   }
   const { ProjectBackups } = await import('./project-backups');
-  const backups = new ProjectBackups(await source.application(), operation, await source.login?.());
+  await using backups = new ProjectBackups(await source.application(), operation, await source.login?.());
+  const toStop = await backups.findServersToStop(places);
+  if (toStop.length > 0 && !stopsServers && !operation.acceptLoss) throw new StopRefused(toStop);
   try {
+    if (stopsServers) await backups.blockWrites();
+    const failed: DataPlace[] = [];
     for (const place of places)
-      await backups
-        .backUp(place)
-        .catch((error: unknown) =>
-          doWithout(text('The data of {0} could not be backed up', place.name), error),
-        );
+      await backups.backUp(place).catch((error: unknown) => {
+        doWithout(text('The data of {0} could not be backed up', place.name), error);
+        failed.push(place);
+      });
+    await check?.();
+    // In this order, a process that dies in between leaves no running server that the files have doomed.
+    if (stopsServers) await backups.stopServers(failed);
     await write();
   } catch (error) {
+    // The backup of a server without persistence is its only copy by now.
+    if (backups.hasStoppedAny) throw afterChanges(error, backups.sentences);
     await backups.discard();
     throw error;
   }

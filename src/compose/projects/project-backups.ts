@@ -10,7 +10,7 @@ import { hasImage } from '../../core/docker/images/images';
 import { listBackups } from '../../core/docker/volumes/volumes';
 import type { Backup } from '../../core/model/backup';
 import type { DataFiles } from '../../core/model/copies/examined-copy';
-import { existing, Failure, throwIfCancelled } from '../../core/model/failure';
+import { existing, Failure, throwIfCancelled, warnOf } from '../../core/model/failure';
 import { formatCount } from '../../core/model/format';
 import type { DataFolder } from '../../core/model/observed/next-start';
 import type { OperationContext } from '../../core/model/operation-context';
@@ -30,15 +30,17 @@ import { backUpNode, createBackup, discardBackup } from '../../topologies/backup
 import { type DataMasters, keyHolders } from '../../topologies/backup/data-masters';
 import { hasData } from '../../topologies/compare-data/beside-keys';
 import { infoOf, type Server } from '../../topologies/compare-data/keyspace';
-import { explained, failWith } from '../../topologies/nodes/node-handle';
+import {
+  explained,
+  failWith,
+  isForeseen,
+  type Server as ListedServer,
+} from '../../topologies/nodes/node-handle';
+import { WriteBlocks } from '../../topologies/nodes/write-blocks';
 import { runOperation } from '../../topologies/run-operation';
 import { findDataFiles, findSnapshot, loadFiles } from '../../topologies/start-stop/newest-copy/data-files';
 import type { ContainerPlace, DataPlace, MountPlace } from './data-places';
-
-interface RunningServer {
-  readonly topology: TopologySnapshot;
-  readonly node: NodeSnapshot;
-}
+import { type RunningServer, serversToStop, stopServers } from './stop-servers';
 
 /** The newest files of a data folder, which may have data. */
 interface SavedData {
@@ -52,8 +54,20 @@ type Paths = Pick<DataFolder, 'snapshotFile' | 'appendOnlyManifest'>;
 /** Where a helper container sees the mounts of a service. */
 const KEPT = '/kept';
 
-export class ProjectBackups {
-  readonly #made: { readonly of: string; readonly backup: Backup }[] = [];
+interface MadeBackup {
+  readonly of: string;
+  readonly backup: Backup;
+  /** Whether its server goes on taking writes that the next start may delete. */
+  readonly isOvertaken?: boolean;
+}
+
+export class ProjectBackups implements AsyncDisposable {
+  readonly #made: MadeBackup[] = [];
+  readonly #blocks: WriteBlocks;
+  /** The servers that would take writes after their backups, which the next start may delete. */
+  #toStop: readonly RunningServer[] = [];
+  /** The names of the containers that were told to stop. */
+  readonly #stopped: string[] = [];
   /** The ids of the nodes that are in the backup of their cluster. */
   readonly #covered = new Set<string>();
   #discovered: Promise<void> | undefined;
@@ -62,18 +76,69 @@ export class ProjectBackups {
     private readonly app: Application,
     private readonly operation: OperationContext,
     private readonly login?: Login,
-  ) {}
+  ) {
+    this.#blocks = new WriteBlocks({ monitor: app.monitor, operation });
+  }
 
   get sentences(): Text[] {
-    return this.#made.map(({ of, backup }) =>
-      text(
-        'The data of {0} is in the backup “{1}”: {2} keys. It lacks what is written from now on. If the next start deletes the data, use {3}.',
-        of,
-        backup.name,
-        formatCount(totalKeys(backup)),
-        userAction('restore'),
-      ),
+    const backups = this.#made.map(({ of, backup, isOvertaken }) => {
+      const facts = [of, backup.name, formatCount(totalKeys(backup)), userAction('restore')];
+      return isOvertaken
+        ? text(
+            'The data of {0} is in the backup “{1}”: {2} keys. It lacks what is written from now on. If the next start deletes the data, use {3}.',
+            ...facts,
+          )
+        : text(
+            'The data of {0} is in the backup “{1}”: {2} keys. If the next start deletes the data, use {3}.',
+            ...facts,
+          );
+    });
+    const stopped = text(
+      'Stopped {0}, so that no write is lost. Start the project again with “up”.',
+      this.#stopped.join(', '),
     );
+    return [...backups, ...(this.hasStoppedAny ? [stopped] : [])];
+  }
+
+  get hasStoppedAny(): boolean {
+    return this.#stopped.length > 0;
+  }
+
+  /**
+   * Finds the running servers that have to be stopped with their backups. Only reads.
+   * @returns the names of their containers
+   * @throws Failure, Cancelled
+   */
+  async findServersToStop(places: readonly DataPlace[]): Promise<string[]> {
+    const running: RunningServer[] = [];
+    for (const place of places.filter((one) => one.kind === 'container')) {
+      // The backup of a server that cannot be asked fails too, and says why.
+      const found = await this.#running(place).catch(warnOf(this.app.log, place.name, isForeseen));
+      running.push(...(found ?? []));
+    }
+    this.#toStop = await serversToStop(this.app.monitor, running).catch(
+      failWith(text('The backup was not created')),
+    );
+    return [...new Set(this.#toStop.map(({ place }) => place.name))];
+  }
+
+  /** From now on, those servers take no writes, until they are stopped or this is disposed of. @throws Failure */
+  async blockWrites(): Promise<void> {
+    for (const { node } of this.#toStop) await this.#blocks.add(node);
+  }
+
+  /** Leaves out those whose backup has failed. @throws Failure */
+  async stopServers(failed: readonly DataPlace[]): Promise<void> {
+    const { monitor } = this.app;
+    const servers = this.#toStop.filter(({ place }) => !failed.includes(place));
+    if (servers.length === 0) return;
+    await stopServers({ monitor, operation: this.operation }, servers, this.#blocks, this.#stopped).finally(
+      () => monitor.relistAfterwards(),
+    );
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#blocks[Symbol.asyncDispose]();
   }
 
   /** Only reads, and starts no container. @throws Failure, Cancelled */
@@ -82,7 +147,8 @@ export class ProjectBackups {
     const found = await this.#running(place).catch((error: unknown) => {
       throw explained(text('{0} could not be checked', place.name), error);
     });
-    return (found ?? (await this.#saved(place, place.row.facts, place.server.folders))).length > 0;
+    if (found) return found.some(({ hasOwnData }) => hasOwnData);
+    return (await this.#saved(place, place.row.facts, place.server.folders)).length > 0;
   }
 
   /** Makes no backup of a server without data. @throws Failure, Cancelled */
@@ -103,18 +169,22 @@ export class ProjectBackups {
 
   async #backUpContainer(place: ContainerPlace): Promise<void> {
     const running = await this.#running(place);
-    for (const server of running ?? []) await this.#backUpRunning(server);
+    for (const server of running ?? []) if (server.hasOwnData) await this.#backUpRunning(server);
     if (running) return;
     for (const saved of await this.#saved(place, place.row.facts, place.server.folders))
       await this.#backUpSaved(place, saved);
   }
 
   /**
-   * The servers in a container that have data of their own.
+   * The data nodes in a container.
    * @returns undefined if no server runs there, so that only files can have any
    * @throws Failure if one does not respond: what it has in memory is unknown
    */
-  async #running({ name, row: { facts } }: ContainerPlace): Promise<RunningServer[] | undefined> {
+  async #running(place: ContainerPlace): Promise<RunningServer[] | undefined> {
+    const {
+      name,
+      row: { facts },
+    } = place;
     const { monitor, sessions } = this.app;
     if (facts.state === 'paused')
       throw new Failure(text('{0} is paused', name), { next: text('Unpause it first.') });
@@ -135,16 +205,18 @@ export class ProjectBackups {
       if (answer.kind !== 'data') continue;
       const { replication } = answer;
       // Its master has the same data, and is backed up if the fix endangers it.
-      if (replication.role === 'replica' && replication.link === 'up' && replication.readOnly) continue;
-      if (await mayHaveAnything({ name, connection: await monitor.connectionTo(id) })) own.push(server);
+      const isCopy = replication.role === 'replica' && replication.link === 'up' && replication.readOnly;
+      const hasOwnData =
+        !isCopy && (await mayHaveAnything({ name, connection: await monitor.connectionTo(id) }));
+      own.push({ ...server, place, hasOwnData });
     }
     return own;
   }
 
   /** Queries the servers that were discovered in a container. */
-  async #ask(containerId: string): Promise<RunningServer[]> {
+  async #ask(containerId: string): Promise<ListedServer[]> {
     const { monitor } = this.app;
-    const known = (): RunningServer[] =>
+    const known = (): ListedServer[] =>
       monitor.store.topologies.flatMap((topology) =>
         topology.nodes
           .filter(({ container }) => container?.id === containerId)
@@ -163,19 +235,22 @@ export class ProjectBackups {
     const shown = { doing: text('Backing up the data of {0}', node.name), effects: {}, leavesNothing: true };
     await runOperation(this.app, topology, shown, this.operation, async (locked) => {
       const cluster = await this.#clusterOf({ topology, node });
+      const isPaused = (cluster?.masters ?? [node]).every((one) => this.#blocks.has(one));
+      const isOvertaken = this.#toStop.some((one) => one.node.id === node.id) && !this.#blocks.has(node);
       if (!cluster) {
-        this.#made.push({ of: node.name, backup: await backUpNode(monitor, topology, node, locked) });
+        const backup = await backUpNode(monitor, topology, node, locked, { isPaused });
+        this.#made.push({ of: node.name, backup, isOvertaken });
         return;
       }
       const { saved } = await listBackups(await monitor.connect(), locked.signal);
       const name = nameBeforeRestore(topology.name, monitor.now(), saved);
-      const backup = await createBackup(monitor, topology.id, name, locked, cluster);
-      this.#made.push({ of: topology.name, backup });
+      const backup = await createBackup(monitor, topology.id, name, locked, { ...cluster, isPaused });
+      this.#made.push({ of: topology.name, backup, isOvertaken });
       for (const { id } of cluster.masters) this.#covered.add(id);
     });
   }
 
-  async #clusterOf({ topology, node }: RunningServer): Promise<DataMasters | undefined> {
+  async #clusterOf({ topology, node }: ListedServer): Promise<DataMasters | undefined> {
     if (topology.shape !== 'cluster') return undefined;
     try {
       const cluster = await keyHolders(this.app.monitor, topology.id);

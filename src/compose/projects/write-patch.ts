@@ -37,6 +37,11 @@ export async function writePatch({ files, review }: Pick<Patch, 'files' | 'revie
   }
 }
 
+/** @throws Failure if the patch no longer fits the files */
+export async function assertUnchanged({ files, review }: Pick<Patch, 'files' | 'review'>): Promise<void> {
+  await Promise.all([...(review?.otherInputs ?? []), ...files].map(unchangedBytes));
+}
+
 async function unchangedBytes({ path, before }: Pick<PatchedFile, 'path' | 'before'>): Promise<Buffer> {
   const bytes = await readFile(path).catch((error: unknown) => {
     throw new Failure(text('{0} is missing or cannot be read', path), causedBy(error));

@@ -1,8 +1,13 @@
 import { commands, Uri, window, workspace } from 'vscode';
 import { afterPatch, fileNames, patchCaveat, startCaveat, startObstacle } from '../../compose/describe-start';
 import { briefPatchCost } from '../../compose/lint/cautions';
-import { engineOf, writeAfterBackups } from '../../compose/projects/keep-data';
-import { writePatch } from '../../compose/projects/write-patch';
+import {
+  engineOf,
+  StopRefused,
+  type WriteOptions,
+  writeAfterBackups,
+} from '../../compose/projects/keep-data';
+import { assertUnchanged, writePatch } from '../../compose/projects/write-patch';
 import { Failure } from '../../core/model/failure';
 import type { NextStart, Patch, ServerAtStake } from '../../core/model/observed/next-start';
 import { repairableFindings } from '../../core/model/rules/rule';
@@ -125,7 +130,12 @@ async function apply(
 ): Promise<void> {
   if (await askToSave(filesOfStart(next)))
     return fixFilesCommand(context, [topologyId, { agreed: patch.diff }]);
-  const backups = await backUpAndWrite(context, patch.atStake ?? [], () => writePatch(patch));
+  const backups = await backUpAndWrite(
+    context,
+    patch.atStake ?? [],
+    () => writePatch(patch),
+    () => assertUnchanged(patch),
+  );
   await showWritten(context, topologyId);
   inform(
     context.log,
@@ -189,14 +199,32 @@ export async function showCause(
   await window.showTextDocument(Uri.file(place.file), { selection: rangeOf(place) });
 }
 
-/** {@link writeAfterBackups} with progress. If a backup is impossible, it asks the user. @throws Failure, Cancelled */
+/**
+ * {@link writeAfterBackups} with progress. It asks the user before it stops a server, and if a backup is impossible.
+ * @throws Failure, Cancelled
+ */
 export async function backUpAndWrite(
   context: CommandContext,
   atStake: readonly ServerAtStake[],
   write: () => Promise<void>,
+  check: NonNullable<WriteOptions['check']>,
 ): Promise<Text[]> {
   if (atStake.length === 0) return write().then(() => []);
-  return runWithProgress(context, t('Applying the fix'), (operation) =>
-    writeAfterBackups(engineOf(context), atStake, operation, write),
-  );
+  const run = (stopsServers: boolean): Promise<Text[]> =>
+    runWithProgress(context, t('Applying the fix'), (operation) =>
+      writeAfterBackups(engineOf(context), atStake, operation, write, { stopsServers, check }),
+    );
+  try {
+    return await run(false);
+  } catch (error) {
+    if (!(error instanceof StopRefused)) throw error;
+    await askInDialog(
+      t('Stop {0} and apply the fix?', joinNames(error.containers)),
+      t(
+        'The fix could delete their keys at the next start. They are backed up and then stopped, as the next “up” would stop them, so that the backup has every write.',
+      ),
+      t('Back Up, Stop and Apply'),
+    );
+    return run(true);
+  }
 }

@@ -144,11 +144,10 @@ async function edit(
   }
   const { project, running, fix, files } = now;
   const atStake = fix ? lintOf(project).atStakeIn(fix) : [];
-  const backups = await backUpAndWrite(context, atStake, async () => {
-    // The user may have typed while the data was being backed up.
-    if (atStake.length > 0) current(context, file, offered);
-    await editFiles(files, project.inputs, saving);
-  });
+  // The user may have typed while the data was being backed up.
+  const assertCurrent = (): void => void current(context, file, offered);
+  const write = (): Promise<void> => editFiles(files, project.inputs, saving);
+  const backups = await backUpAndWrite(context, atStake, write, assertCurrent);
   tellWhetherSaved(context, files, saving !== undefined);
   if (!fix) return;
   // Without a button, a notification shows only the start of its text.

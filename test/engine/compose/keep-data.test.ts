@@ -1,8 +1,10 @@
 // @module-tag docker
 // A fix or patch that could cost a server its keys at the next `up` is written only after a backup.
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { lintTool } from '../../../src/api/compose/lint-tool';
 import { createApplication } from '../../../src/cli/core/application';
@@ -57,7 +59,8 @@ async function withOwnKeys(options = '', volume = '', login: string[] = []): Pro
   return project;
 }
 
-const fix = (project: ComposeProject, ...options: string[]) => cli('lint', project.root, '--fix', ...options);
+const fix = (project: ComposeProject, ...options: string[]) =>
+  cli('lint', project.root, '--fix', '--stop-servers', ...options);
 
 function atStakeIn({ root }: ComposeProject): ServerAtStake[] {
   return lintProjects({ paths: [root], files: [], envFiles: [] }, { log: silentLog }).projects.flatMap(
@@ -83,6 +86,36 @@ test('keys that are only in memory are backed up once, behind a password, and ca
   expect(await project.cli('new', 'DBSIZE')).toBe('0');
   expect((await project.lab('restore', 'new', backup?.id ?? '', '--yes')).code).toBe(0);
   expect(await project.cli('new', 'MGET', 'a', 'b')).toBe('1\n2');
+});
+
+test('a running server is not left to take writes after its backup: it is stopped, or the fix is withheld', async () => {
+  const project = await withOwnKeys('--save ""');
+  const broken = await project.read('compose.yaml');
+  const withheld = await cli('lint', project.root, '--fix');
+  expect([withheld.code, withheld.stdout]).toEqual([1, expect.stringContaining('add --stop-servers')]);
+  expect([await project.read('compose.yaml'), await backupsOf(project)]).toEqual([broken, []]);
+
+  const script = 'i=0; while [ "$(redis-cli SET k$i v)" = OK ]; do i=$((i + 1)); echo $i; done';
+  const writer = spawn('docker', ['exec', project.name('old'), 'sh', '-c', script]);
+  const printed = readText(writer.stdout);
+  expect((await fix(project)).stdout).toContain(`Stopped ${project.name('old')}`);
+  const acknowledged = Number((await printed).trim().split('\n').at(-1));
+  expect(await keysInBackups(project)).toEqual([2 + acknowledged]);
+  expect(await project.read('compose.yaml')).toContain('--replicaof new 6379');
+});
+
+test('a running server that will load its keys again is backed up, and not stopped', async () => {
+  const file = composeFile('--appendonly yes', 'kept:/data').replace(
+    '  new:\n',
+    '  new:\n    command: redis-server --replicaof old 6379\n',
+  );
+  const project = await start({ 'compose.yaml': file });
+  await project.says('old', 'MSET a 1 b 2', /OK/);
+  await project.write('compose.yaml', file.replace('--appendonly', '--daemonize yes --appendonly'));
+  expect((await cli('lint', project.root, '--fix')).stdout).toMatch(/^Changed .*is in the backup/s);
+  expect(await project.cli('old', 'SET', 'c', '3')).toBe('OK');
+  await project.compose('up', '--detach', '--force-recreate');
+  await project.says('old', 'DBSIZE', /3/);
 });
 
 testRows<[string, string, string, string]>([
@@ -161,8 +194,11 @@ test('canceling writes nothing and leaves no backup, and Restricted Mode mounts 
   const abort = new AbortController();
   const step = ({ key }: { key: string }): void => void (key === 'Reading back {0}' && abort.abort());
   await expect(
-    writeAfterBackups(engineOf(app), atStakeIn(project), { signal: abort.signal, step }, write),
+    writeAfterBackups(engineOf(app), atStakeIn(project), { signal: abort.signal, step }, write, {
+      stopsServers: true,
+    }),
   ).rejects.toThrow(Cancelled);
+  expect(await project.cli('old', 'SET', 'a', '1')).toBe('OK');
 
   await project.compose('down');
   const restricted = engineOf({ ...app, isTrusted: () => false });
@@ -198,7 +234,8 @@ test('“repair --write” backs up a master that the patch would empty', async 
 `,
   });
   await project.says('master', '--no-auth-warning -a s3cret MSET a 1 b 2', /OK/);
-  const { stdout } = await cli('repair', project.prefix, '--yes', '--write');
+  expect((await cli('repair', project.prefix, '--yes', '--write')).stdout).toContain('add --stop-servers');
+  const { stdout } = await cli('repair', project.prefix, '--yes', '--write', '--stop-servers');
   expect(stdout).toMatch(/master would come back empty.*is in the backup/s);
   expect(await keysInBackups(project)).toEqual([2]);
 });

@@ -125,6 +125,8 @@ export interface ServerAtStake {
   readonly modules: readonly (readonly [string, ...string[]])[];
   /** Where it saves, before and after the edit. */
   readonly folders: readonly DataFolder[];
+  /** Set if, going by the files, it saves all its keys when it stops, loads them in its next container, and stays a master. */
+  readonly reloads?: 'aof' | 'rdb' | undefined;
 }
 
 /** With the paths that a container sees. */

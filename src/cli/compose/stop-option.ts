@@ -1,0 +1,8 @@
+export interface StopOptions {
+  readonly stopServers?: true;
+}
+
+export const STOP_SERVERS = [
+  '--stop-servers',
+  'stop the running servers whose keys the changed files could cost, right after their backup',
+] as const;

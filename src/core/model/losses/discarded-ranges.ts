@@ -102,20 +102,27 @@ const promotionAt = (
 /** Where the master that refused to continue from a position had left that stream; without such a refusal, today's master. */
 function partingOf(history: History, position: Position): Parting | undefined {
   const { logs, forks } = history;
-  for (const [heir, { refusals }] of logs)
-    for (const refusal of refusals) {
-      if (refusal.kind === 'otherId' && refusal.askedId === position.replicationId) {
+  const partings = [...logs].flatMap(([refuser, { refusals }]) =>
+    refusals.flatMap((refusal): Partial<Parting>[] => {
+      if (refusal.kind === 'otherId') {
+        if (refusal.askedId !== position.replicationId) return [];
+        // A replica refuses its own replicas too, so the heir is whoever began the stream.
+        const heir = forks.find(({ replicationId }) => replicationId === refusal.ownId)?.node ?? refuser;
         const after = lastSharedOffset(position, endOf(refusal.ownId), forks);
-        return after === undefined ? undefined : { heir, after };
+        return [after === undefined ? {} : { heir, after }];
       }
-      if (refusal.kind !== 'tooFar' || refusal.askedOffset !== position.offset) continue;
+      const { askedOffset, lastOffset } = refusal;
       const isItsFork = ({ node, parent }: Fork): boolean =>
-        node === heir &&
-        parent.replicationId === position.replicationId &&
-        parent.offset === refusal.lastOffset;
-      if (forks.some(isItsFork)) return { heir, after: refusal.lastOffset };
-    }
-  return closestMaster(history, position);
+        node === refuser && parent.replicationId === position.replicationId && parent.offset === lastOffset;
+      return askedOffset === position.offset && forks.some(isItsFork)
+        ? [{ heir: refuser, after: lastOffset }]
+        : [];
+    }),
+  );
+  // A refusal by a master of unknown descent proves nothing: it may have restarted with all of the data.
+  return partings.length > 0
+    ? partings.find((one): one is Parting => one.heir !== undefined)
+    : closestMaster(history, position);
 }
 
 /** The responding master that has most of what leads up to a position. */

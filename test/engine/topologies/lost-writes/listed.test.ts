@@ -70,9 +70,10 @@ async function expectListed(shape: Shape, image: string) {
   window.monitor.attention('test', undefined);
 
   await succeed('heal', name);
-  if (shape === 'replication')
-    await succeed('failover', name, replicas[0]?.name ?? '', '--yes', '--accept-loss');
   const { losses, atStake } = await json('lost-writes', name);
+  // Without sentinels, both stay masters until the user has chosen one.
+  if (shape === 'replication')
+    return expect({ losses, atStake }).toMatchObject({ losses: [], atStake: [{ writes: ledger }] });
   expect(atStake).toEqual([]);
   expect(losses).toMatchObject([{ node: master.name, count: ledger.length, writes: ledger }]);
   const printed = await succeed('lost-writes', name);

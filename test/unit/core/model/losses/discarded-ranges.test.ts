@@ -69,6 +69,16 @@ test('a master and its replica that discard one stream are one range', () => {
   ).toEqual(['t/n0 discarded 100-500 to t/n1']);
 });
 
+test('an old master that then refuses its own replica is not taken for the heir', () => {
+  expect(
+    rangesOf([
+      [inStream(replica(1), 'b'), [...demoted('a', 501), otherId('a', 'b')]],
+      [inStream(master(), 'b', ['a', 101]), [...promoted('a', 101, 'b'), tooFar(501, 101)]],
+      [inStream(replica(0), 'b'), resynced('a', 501)],
+    ]),
+  ).toEqual(['t/n0 discarded 100-500 to t/n1']);
+});
+
 test('a replica that was ahead of the promoted one shows what a crash has lost', () => {
   const others: [Answer, string[]][] = [
     [inStream(master(), 'b', ['a', 101]), [...promoted('a', 101, 'b'), tooFar(401, 101)]],

@@ -135,7 +135,7 @@ const continues = ({ answer }: NodeSnapshot, { answer: other }: NodeSnapshot): b
   other.kind === 'data' &&
   answer.replication.former?.id === other.replication.replicationId;
 
-/** A partition in a cutOff words. */
+/** A partition in a few words. */
 export function splitHeadline({ sides: [cutOff], rivals: [first, ...more] }: Split): Text {
   if (!first) return text('Network partition around {0}', shortNameList(cutOff.nodes));
   if (more.length > 0) return text('Split brain: {0} shards have two masters each', more.length + 1);

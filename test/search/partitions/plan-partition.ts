@@ -18,8 +18,8 @@ export type Step =
   /** @param killedAt the share of the command's usual time after which its process is killed */
   | { readonly kind: 'partition'; readonly side: readonly Role[]; readonly killedAt?: number }
   | { readonly kind: 'killed heal'; readonly killedAt: number }
-  /** Waits until the other side has replaced the master. */
-  | { readonly kind: 'election' }
+  /** Waits until the other side has replaced the master. With `promotion`, the sentinels may not have noticed that yet. */
+  | { readonly kind: 'election' | 'promotion' }
   | { readonly kind: 'kill' | 'docker kill' | 'docker stop' | 'docker restart'; readonly node: Role }
   /** Both are about all nodes that are stopped. */
   | { readonly kind: 'start' | 'docker start' }
@@ -41,7 +41,8 @@ export function planPartitionSequence(seed: number, images: readonly string[]): 
   const [side, canElect] = dice.weighted(sidesOf(setup));
   const isKilled = dice.chance(0.1);
   const steps: Step[] = [{ kind: 'partition', side, ...(isKilled && { killedAt: killTime(dice) }) }];
-  if (canElect && !isKilled && dice.chance(0.8)) steps.push({ kind: 'election' });
+  if (canElect && !isKilled && dice.chance(0.8))
+    steps.push({ kind: seed % 5 === 0 ? 'promotion' : 'election' });
   let hasStopped = false;
   for (let left = dice.named({ 1: 4, 2: 4, 3: 2 }), i = 0; i < Number(left); i++) {
     const step = chooseStep(dice, setup, hasStopped);

@@ -48,6 +48,8 @@ export class PartitionRun {
   readonly #findings: Finding[] = [];
   readonly #crashes: Crash[] = [];
   readonly #losses = new Map<string, NamedLoss>();
+  /** The keys by the name of their backup. */
+  readonly #backedUp = new Map<string, string[]>();
   /** All that our commands have printed. */
   #printed = '';
   readonly #began = Date.now();
@@ -135,19 +137,12 @@ export class PartitionRun {
         if (step.killedAt !== undefined) return this.#killed(step.killedAt, 'partition', ...names);
         const { refusal } = await this.#lab('partition', ...names);
         if (refusal) throw new Error(`partition: ${refusal}`);
-        return this.sequence.steps[1]?.kind === 'election' ? undefined : sleep(SPLIT_MS);
+        const next = this.sequence.steps[1]?.kind;
+        return next === 'election' || next === 'promotion' ? undefined : sleep(SPLIT_MS);
       }
-      case 'election': {
-        const until = Date.now() + SPLIT_MS;
-        const hasHeir = async (): Promise<string | undefined> =>
-          (await topology.masters(this.#connections)).some((node) => node !== topology.node('master'))
-            ? undefined
-            : 'no replica was promoted';
-        const missing = await waitFor(ELECTED_MS, hasHeir);
-        if (missing) this.#say(missing);
-        // The new master gets some writes of its own too.
-        return sleep(Math.max(500, until - Date.now()));
-      }
+      case 'election':
+      case 'promotion':
+        return this.#untilReplaced(step.kind === 'election');
       case 'killed heal':
         return this.#killed(step.killedAt, 'heal');
       case 'start':
@@ -168,6 +163,26 @@ export class PartitionRun {
       default:
         return this.#crash(step.kind, topology.node(step.node));
     }
+  }
+
+  /** @param isNoticed whether a sentinel has to name the new master too */
+  async #untilReplaced(isNoticed: boolean): Promise<void> {
+    const topology = this.#topology;
+    const until = Date.now() + SPLIT_MS;
+    const hasHeir = async (): Promise<string | undefined> => {
+      const heir = (await topology.masters(this.#connections)).find(
+        (node) => node !== topology.node('master'),
+      );
+      if (!heir) return 'no replica was promoted';
+      if (!isNoticed || topology.sentinels.length === 0) return undefined;
+      return (await topology.namedPorts(this.#connections)).includes(heir.port)
+        ? undefined
+        : 'no sentinel names the new master';
+    };
+    const missing = await waitFor(ELECTED_MS, hasHeir);
+    if (missing) this.#say(missing);
+    // The new master gets some writes of its own too.
+    await sleep(Math.max(500, until - Date.now()));
   }
 
   async #crash(how: Extract<Step, { node: unknown }>['kind'], node: Node): Promise<void> {
@@ -236,10 +251,8 @@ export class PartitionRun {
     const isWhole = async (): Promise<string | undefined> => {
       const [master, another] = await topology.masters(connections);
       if (!master || another) return 'there is not exactly one master';
-      for (const { name, port } of topology.sentinels) {
-        const address = await connections.send(port, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', topology.name);
-        if (Number((address as string[])[1]) !== master.port) return `${name} names another master`;
-      }
+      if ((await topology.namedPorts(connections)).some((port) => port !== master.port))
+        return 'a sentinel names another master';
       const mark = String(Date.now());
       await connections.send(master.port, 'SET', '{b}probe', mark);
       const copies = await connections.send(master.port, 'WAIT', topology.shard.length - 1, 500);
@@ -261,9 +274,6 @@ export class PartitionRun {
       replies.flatMap((reply) => (reply.status === 'fulfilled' ? (reply.value as string[]) : [])),
     );
   }
-
-  /** By the name of the backup. */
-  readonly #backedUp = new Map<string, string[]>();
 
   async #keysInNamedBackups(): Promise<Set<string>> {
     const pattern = new RegExp(`${this.#topology.name}-\\d+ before [\\d-]+ [\\d:]+(?: \\(?\\d+\\)?)?`, 'g');

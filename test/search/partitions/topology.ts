@@ -96,6 +96,15 @@ export class Topology {
     });
   }
 
+  /** The port of the master according to each sentinel. @throws Error if one does not reply */
+  namedPorts(connections: Connections): Promise<number[]> {
+    const ask = async ({ port }: Node): Promise<number> =>
+      Number(
+        ((await connections.send(port, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', this.name)) as string[])[1],
+      );
+    return Promise.all(this.sentinels.map(ask));
+  }
+
   async stopped(): Promise<Node[]> {
     const names = await this.#list('ps', '--format', '{{.Names}}');
     return this.all.filter(({ name }) => !names.includes(name));

@@ -2,7 +2,7 @@ import type { ExerciseProgress } from './exercise-progress';
 import type { Failure } from './failure';
 import type { WriteCount } from './format';
 import type { NodeEvidence } from './observed/evidence';
-import type { Partition } from './observed/partition';
+import type { Partition, UnhealedPartition } from './observed/partition';
 import type { PodFacts } from './observed/pod-facts';
 import type { UnfinishedChange } from './observed/unfinished-change';
 import type { SlotRange } from './slot-ranges';
@@ -426,6 +426,7 @@ export interface TopologySnapshot {
    */
   readonly temporaryChanges?: 'noted' | 'left' | undefined;
   readonly partition?: Partition | undefined;
+  readonly unhealed?: UnhealedPartition | undefined;
   /** Absent if nothing is missing. */
   readonly missing?: MissingParts | undefined;
   /** Machines of a Swarm that were down when we connected, if nodes are missing that may be there. */

@@ -95,7 +95,7 @@ export async function prepareEndOfPartition(
   before: TopologySnapshot,
 ): Promise<((operation: OperationContext) => Promise<void>) | undefined> {
   const { monitor } = app;
-  if (before.origin !== 'created' || before.partition) return undefined;
+  if (!before.unhealed || before.partition) return undefined;
   const engine = await monitor.connect();
   const record = await readPartitionRecord(engine, before);
   if (!record) return undefined;

@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto';
 import { sets } from '../../model/config/directives';
 import { DATA_CONF } from '../../model/config/node-paths';
 import { ignoreFailure } from '../../model/failure';
-import { isPartitioned, type Partition } from '../../model/observed/partition';
+import { isPartitioned, type Partition, type UnhealedPartition } from '../../model/observed/partition';
 import type { NodeSnapshot, TopologySnapshot } from '../../model/snapshot';
 import { containerOf } from '../../model/topology';
 import { isRecord, parseJson } from '../../model/util/json';
@@ -206,12 +206,14 @@ async function isStillCut(
 }
 
 export interface LeftPartition {
-  readonly partition: Partition;
+  /** Undefined if no node is cut off or paused any longer. */
+  readonly partition: Partition | undefined;
+  readonly unhealed: UnhealedPartition;
   readonly usesBind: boolean;
 }
 
 /**
- * By the ids of the topologies in which some node is still cut off, or paused by a heal.
+ * By the ids of the topologies that have a record.
  * @param suspects the ids of the topologies whose nodes may have a copy of a record. This function keeps it up to date
  * @throws Failure
  */
@@ -251,13 +253,15 @@ async function readPartition(
   const paused = await stillPaused(engine, record);
   // Only healing ends the pause, so there must be something to heal even if the cut has ended by itself.
   const nodes = cut.length > 0 ? cut.map(({ id }) => id) : paused;
-  if (nodes.length === 0) return undefined;
+  const unhealed = { since: record.since, masters: record.masters.map(({ id, stream }) => ({ id, stream })) };
+  if (nodes.length === 0) return { partition: undefined, unhealed, usesBind: false };
   const isWhole = inVolumes
     ? volumes.some(({ name }) => name === markOf(topology))
     : (await Promise.all(cut.map((node) => showsCut(engine, record, rowOf(node))))).every(Boolean);
   const isUnfinished = paused.length > 0 || !isWhole;
   return {
     partition: { nodes, since: record.since, ...(isUnfinished && { isUnfinished }) },
+    unhealed,
     usesBind: cut.length > 0 && record.bind !== undefined,
   };
 }
@@ -281,5 +285,5 @@ export function withPartition(topology: TopologySnapshot, left: LeftPartition | 
       ? { ...node, container: { ...node.container, loopback: SIDE_DOOR } }
       : node,
   );
-  return { ...topology, nodes, partition: left.partition };
+  return { ...topology, nodes, partition: left.partition, unhealed: left.unhealed };
 }

@@ -8,6 +8,14 @@ export interface Partition {
   readonly isUnfinished?: true;
 }
 
+/** A partition that was never healed, whether or not restarts have ended its cut. */
+export interface UnhealedPartition {
+  /** ms since 1970. */
+  readonly since: number;
+  /** The masters that the other side was able to replace, by node id, with the replication id that they had at the cut. */
+  readonly masters: readonly { readonly id: string; readonly stream: string }[];
+}
+
 type Parted = { readonly partition?: Partition | undefined };
 
 type Identified = { readonly id: string };

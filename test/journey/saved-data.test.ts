@@ -35,10 +35,11 @@ journey(
     await quickInput.row(kept).waitFor();
     await picture('3-which');
     await quickInput.choose(kept);
+    await quickInput.choose(`Replace all data of ${name}`);
     await workbench.dialog(`Replace the data of ${name}?`).waitFor();
     await picture('4-replace');
     await workbench.answerDialog(`Replace the data of ${name}?`, 'Replace');
-    await workbench.notification(`Restored "${kept}": 20 keys`).waitFor();
+    await workbench.notification(`Restored "${kept}": 20 keys. The previous data is kept as`).waitFor();
     expect(await testbed.run(master, 'GET', 'order:7')).toBe('paid');
     expect(await testbed.run(master, 'EXISTS', 'something')).toBe(0);
     await workbench.clearNotifications();
@@ -60,6 +61,7 @@ journey(
     await testbed.run(master, 'CONFIG', 'SET', 'maxmemory', '100kb');
     await choose('Data and Files', 'Restore Backup…');
     await quickInput.choose(kept);
+    await quickInput.choose(`Replace all data of ${name}`);
     await workbench.answerDialog(`Replace the data of ${name}?`, 'Replace');
     await workbench.dialog('Continue and accept this loss?').waitFor();
     await picture('4-loss');
@@ -89,10 +91,11 @@ journey(
     await workbench.runCommand('Redis Topologies: Delete Backups…');
     await quickInput.row(kept).waitFor();
     await quickInput.choose(kept);
-    await quickInput.widget.getByText('1 Selected').waitFor();
+    await quickInput.choose(`${name} before`);
+    await quickInput.widget.getByText('2 Selected').waitFor();
     await picture('7-delete');
     await quickInput.accept();
-    await workbench.answerDialog(`Delete the backup "${kept}"?`, 'Delete');
+    await workbench.answerDialog('Delete 2 backups?', 'Delete');
     await eventually('nothing is saved of it', 20_000, async () => {
       const left = await testbed.savedOf(name);
       return left.length === 0 ? true : `saved: ${left.join(', ')}`;

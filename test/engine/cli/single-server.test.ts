@@ -79,7 +79,8 @@ test('its data is backed up, restored, exported and imported, and replaced only 
     expect(await cli(...command)).toMatchObject({ code: 1, stdout: expect.stringContaining('add --yes') });
     await succeed(...command, '--yes', '--dry-run');
     expect(await get()).toBe('changed\n');
-    await succeed(...command, '--yes');
+    const { safetyBackup } = JSON.parse(await succeed(...command, '--yes', '--json'));
+    await succeed('remove-backup', safetyBackup);
     expect(await get()).toBe('saved\n');
   }
   expect(await succeed('restore', `${name}-copy`, name, '--create')).toContain(

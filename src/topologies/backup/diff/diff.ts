@@ -15,7 +15,7 @@ import {
   type KeyDifference,
 } from './find-differences';
 
-/** Compares a backup with a topology, which it neither locks nor changes. @throws Failure, Cancelled */
+/** Compares a backup with a topology, which stays as it is. The lock keeps a restore from running meanwhile. @throws Failure, Cancelled */
 export function diffBackup(
   app: Application,
   topology: TopologySnapshot,
@@ -24,7 +24,7 @@ export function diffBackup(
   operation: OperationContext,
 ): Promise<BackupDiff> {
   assertPossible(topology, 'restore');
-  const shown = { doing: comparingWith(backup, topology), exclusive: false, leavesNothing: true };
+  const shown = { doing: comparingWith(backup, topology), leavesNothing: true };
   return runOperation(app, topology, shown, operation, (own) =>
     findDifferences({ monitor: app.monitor, operation: own }, backup, topology.id, limit),
   );

@@ -51,13 +51,11 @@ export async function proposeKeyRestore(
     lines: [],
     run: (operation) => restoreKeysInto(app, topology, backup, selection, operation),
     async preview(operation) {
-      const shown = { doing: restoringKeys(topology), exclusive: false, leavesNothing: true };
-      const { additions, replacements, examples, losses } = await runOperation(
-        app,
-        topology,
-        shown,
-        operation,
-        (own) => planKeyRestore({ monitor: app.monitor, operation: own }, backup, topology.id, selection),
+      const { additions, replacements, examples, losses } = await planKeyRestore(
+        { monitor: app.monitor, operation },
+        backup,
+        topology.id,
+        selection,
       );
       const lines = examples.map((one) =>
         one.replaces ? text('Replace {0}', keyLabel(one)) : text('Add {0}', keyLabel(one)),

@@ -215,7 +215,7 @@ async function replaceSafely(
   const getReady = async (): Promise<readonly StagedShard[]> => {
     // What the newer masters have saved may be unreadable for the others, and then could not be put back.
     if (before && areMixed(masters.map(({ node }) => node))) await withPlan(plan, before, async () => {});
-    return staging.shards;
+    return staging;
   };
   const staged = await getReady().catch(async (error: unknown) => {
     if (before) await discardBackup(monitor, engine, before);

@@ -27,12 +27,8 @@ const GOOD_COMPRESSION = 5;
 /** A backup takes more than twice as long as sending the same amount of data. */
 const BACKUP_FACTOR = 2;
 
-export interface Staging {
-  /** False if it is known that keys have to be copied instead. */
-  readonly isPlanned: boolean;
-  /** Empty if keys have to be copied. Rejects with Failure or Cancelled. */
-  readonly shards: Promise<readonly StagedShard[]>;
-}
+/** Empty if keys have to be copied. Rejects with Failure or Cancelled. */
+export type Staging = Promise<readonly StagedShard[]>;
 
 /**
  * Keeps snapshots ready on the masters while `act` runs. They may still be on their way if `act` will need longer to back
@@ -80,7 +76,8 @@ export async function withStagedSnapshots<T>(
   const settled = Promise.allSettled([staged]);
   try {
     const mayOverlap = loads.every(({ heldBytes, source }) => heldBytes * BACKUP_FACTOR >= source.bytes);
-    return await act({ isPlanned: (mayOverlap ? loads : await staged).length > 0, shards: staged });
+    if (!mayOverlap) await staged;
+    return await act(staged);
   } finally {
     over.abort();
     await settled;

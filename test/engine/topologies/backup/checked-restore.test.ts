@@ -10,6 +10,7 @@ import { applicationOn } from '../../../../src/features';
 import { restoreTopology } from '../../../../src/topologies/backup/backup';
 import { createBackup } from '../../../../src/topologies/backup/create-backup';
 import { dataMasters } from '../../../../src/topologies/backup/data-masters';
+import { selectBackup } from '../../../../src/topologies/backup/propose-restore';
 import { withLoaded } from '../../../../src/topologies/backup/restore/loaded-server';
 import { loadedModules } from '../../../../src/topologies/backup/restore/modules';
 import { compareKeys } from '../../../../src/topologies/backup/restore/overlap';
@@ -107,6 +108,18 @@ test('a key that goes missing fails the restore, even if another takes its place
   expect(await backups()).toEqual([backup]);
 });
 
+test('the previous data stays in a backup that the result names, and can be restored', async () => {
+  await run('SET cart saved');
+  const backup = await backUp();
+  await run('SET cart previous');
+  const { what, safetyBackup } = await restoreTopology(app, backup, topology, work());
+  expect(render(what)).toBe(
+    `Restored "${backup.name}": 1 key. The previous data is kept as "${safetyBackup}".`,
+  );
+  await restore(selectBackup(await backups(), safetyBackup ?? ''));
+  expect(await run('GET cart')).toBe('previous');
+});
+
 test('a key that a client overwrites is reported, and the safety backup stays', async () => {
   await run('SET cart saved');
   expect(await restore(await backUp(), atStep('Checking', asNewUser('SET cart newer')))).toContain(
@@ -121,7 +134,7 @@ test('keys and fields that expire during the restore are not missed', async () =
     redis.call('HSET', 'h' .. i, 'a', 1, 'b', 2)
     redis.call('HPEXPIRE', 'h' .. i, 10 * i, 'FIELDS', 2, 'a', i % 2 == 0 and 'b' or 'c') end`;
   await fixture.run(master, 'EVAL', script, '0');
-  expect(await restore(await backUp())).toMatch(/more had expired in the meantime$/);
+  expect(await restore(await backUp())).toMatch(/more had expired in the meantime\. The previous/);
 });
 
 test('a server without scripts and with other encodings passes the check', {
@@ -133,7 +146,7 @@ test('a server without scripts and with other encodings passes the check', {
   await run('ACL SETUSER default -eval');
   await run('CONFIG SET rdbcompression no hash-max-listpack-entries 0 zset-max-listpack-entries 0');
   try {
-    expect(await restore(backup)).toMatch(/: 3 keys$/);
+    expect(await restore(backup)).toMatch(/: 3 keys\. The previous/);
   } finally {
     await run('ACL SETUSER default +@all');
   }

@@ -158,7 +158,9 @@ testRows<[string, () => string, string, unknown[]]>([
 test('a data folder whose configuration turns the append-only file off gives its snapshot', async () => {
   const folder = copy();
   writeFileSync(join(folder, 'redis.conf'), 'appendonly no\n');
-  expect(await imported([folder])).toBe('Imported dump.rdb: 100 keys. Left out: appendonlydir.');
+  expect(await imported([folder])).toMatch(
+    /^Imported dump.rdb: 100 keys. Left out: appendonlydir. The previous data is kept as /,
+  );
   expect(await state()).toEqual(OLD);
 });
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { exec } from '../../../../src/core/docker/exec/exec';
 import { putFiles } from '../../../../src/core/docker/files/files';
 import { Cancelled, type Failure, failureSentence } from '../../../../src/core/model/failure';
@@ -13,6 +13,7 @@ import { importIntoTopology } from '../../../../src/topologies/backup/backup';
 import { createBackup, deleteBackup } from '../../../../src/topologies/backup/create-backup';
 import { exportBackup } from '../../../../src/topologies/backup/export-backup';
 import { savedVolumes } from '../../../fixtures/backup-remains';
+import { deleteBackupsOf } from '../../../fixtures/backups';
 import { Fixture, node, work } from '../../../fixtures/fixture';
 import { dataSet } from '../../../fixtures/generated-data/data-set';
 import { dataPorts } from '../../../fixtures/generated-data/round-trip';
@@ -29,6 +30,9 @@ beforeAll(async () => {
   cluster = await fixture.create(
     await fixture.spec('cluster', 'valkey/valkey:9.1', { replicasPerMaster: 0 }),
   );
+});
+afterEach(async () => {
+  for (const topology of [single, cluster]) await deleteBackupsOf(app, topology);
 });
 afterAll(async () => {
   rmSync(root, { recursive: true });

@@ -28,6 +28,19 @@ test('backups stay in the tree without topologies, unless the welcome text has t
   sessions.dispose();
 });
 
+test('the row of a backup of one shard says so, and a click compares it', () => {
+  const sessions = sessionsWith();
+  const { store } = sessions.main.monitor;
+  store.setEngine({ kind: 'ready', name: 'default', version: '28' });
+  const shards = [{ node: 'shop-7000', file: 'dump.rdb', keys: 5, bytes: 1 }];
+  store.setSaved([{ ...backup, shape: 'cluster', shards, clusterShards: 3 }]);
+  expect(topRows(sessions).at(-1)?.children[0]?.view).toMatchObject({
+    description: 'of one shard of shop · 5 keys',
+    click: { command: 'redisTopologyLab.compareBackup' },
+  });
+  sessions.dispose();
+});
+
 test("a backup's name cannot lead its export out of the chosen folder", () => {
   expect(exportFolderName({ name: 'a/../..\\订单 12:30' })).toBe('a-订单-12-30-backup');
 });

@@ -40,7 +40,8 @@ export const HYPERLOGLOG_HEADER = 16;
  * their elements. All other pages begin at the same elements on every server, because their size follows from the data.
  */
 export const DIGEST_FUNCTIONS = `
-local call, sha, sub, number, format = redis.call, redis.sha1hex, string.sub, tonumber, string.format
+local call, try, sha = redis.call, redis.pcall, redis.sha1hex
+local byte, sub, number, format = string.byte, string.sub, tonumber, string.format
 local exact, horizon, read, high, low, canExpire = redis.REDIS_VERSION_NUM ~= nil, number(ARGV[1]), 0, 0, 0, {}
 local function add(bytes, weight)
   local hex = sha(bytes)
@@ -121,10 +122,10 @@ local function expiryOf(key)
   return format('%.0f', math.min(now[1] * 1000 + math.floor(now[2] / 1000) + value, ${LATEST_EXPIRY}))
 end
 local function digestOf(key, state)
-  local kind = redis.pcall('TYPE', key).ok or 'refused'
-  local start = kind == 'string' and not state and call('GETRANGE', key, 0, ${PAGE_BYTES - 1})
+  local kind = try('TYPE', key).ok or 'refused'
+  local start = kind == 'string' and not state and call('GETRANGE', key, '0', '${PAGE_BYTES - 1}')
   local value
-  if start and sub(start, 1, 4) == 'HYLL' and #start < ${PAGE_BYTES} then
+  if start and byte(start) == 72 and sub(start, 1, 4) == 'HYLL' and #start < ${PAGE_BYTES} then
     kind, value = 'hyperloglog', (start:byte(5) == 0 and '' or '?') .. sha(sub(start, ${HYPERLOGLOG_HEADER + 1}))
   elseif start and #start < ${PAGE_BYTES} then
     value, read = sha(start), read + #start
@@ -142,7 +143,7 @@ local function digestOf(key, state)
     value = format('%.0f:%.0f', high, low)
     if value == '0:0' then kind = 'none' end
   elseif kind ~= 'none' and kind ~= 'refused' then
-    local dump = redis.pcall('DUMP', key)
+    local dump = try('DUMP', key)
     value, read = type(dump) == 'string' and '?' .. sha(dump) or '?' .. call('TIME')[2], read + #dump
   end
   return (kind == 'none' or kind == 'refused') and kind .. '  0' or kind .. ' ' .. value .. ' ' .. expiryOf(key)

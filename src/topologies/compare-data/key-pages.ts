@@ -5,7 +5,7 @@
 
 import { throwIfCancelled } from '../../core/model/failure';
 import type { Bytes } from '../../core/model/slots/key-names';
-import { listOf, runIn, SCAN_COUNT, type ScriptServer } from './keyspace';
+import { listOf, runIn, type ScriptServer } from './keyspace';
 
 /** Keys of one database. */
 export interface KeyPage {
@@ -32,17 +32,21 @@ const LENGTH_BYTES: Readonly<Record<number, number>> = {
   [ARRAY_32]: 4,
 };
 
-const longHeader = (format: number, length: number): string =>
-  String.fromCharCode(format, length >>> 24, (length >>> 16) & 255, (length >>> 8) & 255, length & 255);
+/** The bytes of a `32` format before its content. */
+const HEADER_BYTES = 5;
 
 /** What `cmsgpack.unpack` turns into a table. */
 export function packStrings(strings: readonly Bytes[]): Buffer {
-  let packed = longHeader(ARRAY_32, strings.length);
-  for (const one of strings) {
-    const { length } = one;
-    packed += (length < 32 ? String.fromCharCode(FIX_STRING + length) : longHeader(STRING_32, length)) + one;
+  // One write for all strings, with gaps for their headers, takes a fraction of the time of one write for each.
+  const gap = ' '.repeat(HEADER_BYTES);
+  const packed = Buffer.from([gap].concat(strings).join(gap), 'latin1');
+  packed[0] = ARRAY_32;
+  let at = packed.writeUInt32BE(strings.length, 1);
+  for (const { length } of strings) {
+    packed[at] = STRING_32;
+    at = packed.writeUInt32BE(length, at + 1) + length;
   }
-  return Buffer.from(packed, 'latin1');
+  return packed;
 }
 
 /** Reads what `cmsgpack.pack` makes of a table of strings. */
@@ -50,18 +54,23 @@ export function unpackStrings(packed: Buffer): Bytes[] {
   const content = packed.toString('latin1');
   let at = 0;
   const readLength = (): number => {
-    const format = packed.readUInt8(at++);
+    const format = packed[at++] ?? 0;
     if (format < STRING_8) return format - (format < FIX_STRING ? FIX_ARRAY : FIX_STRING);
     const bytes = LENGTH_BYTES[format] ?? 0;
     at += bytes;
     return packed.readUIntBE(at - bytes, bytes);
   };
-  return Array.from({ length: readLength() }, () => {
+  const strings: Bytes[] = [];
+  for (let left = readLength(); left > 0; left--) {
     const length = readLength();
     at += length;
-    return content.slice(at - length, at);
-  });
+    strings.push(content.slice(at - length, at));
+  }
+  return strings;
 }
+
+/** A round trip to a temporary server goes through the engine, and takes as long as digesting hundreds of keys. */
+const SCAN_COUNT = '2500';
 
 const SCAN = `local page = redis.call('SCAN', unpack(ARGV)) return {page[1], cmsgpack.pack(page[2])}`;
 

@@ -148,20 +148,26 @@ export async function deleteKeys(
   }
 }
 
-/** Handles batches one at a time, and reads the next one meanwhile. Nothing continues after an error. */
+/**
+ * Handles batches, and reads the next one meanwhile. Nothing continues after an error.
+ * @param atOnce how many may be handled at the same time
+ */
 export async function readingAhead<T>(
   batches: AsyncIterable<T>,
   handle: (batch: T) => Promise<unknown>,
+  atOnce = 1,
 ): Promise<void> {
-  let handling: Promise<unknown> = Promise.resolve();
+  const running: Promise<unknown>[] = [];
   try {
     for await (const batch of batches) {
-      await handling;
-      handling = handle(batch);
-      // Awaited in the next iteration; this prevents an unhandled rejection until then.
+      if (running.length === atOnce) await running.shift();
+      const handling = handle(batch);
+      // It is awaited in a later iteration; this prevents an unhandled rejection until then.
       handling.catch(() => {});
+      running.push(handling);
     }
   } finally {
-    await handling;
+    await Promise.allSettled(running);
+    await Promise.all(running);
   }
 }

@@ -47,18 +47,9 @@ export async function withComparison<T>(
   });
 }
 
-/** The keys of a page that one master owns, with their positions in that page. */
-export interface OwnedKeys extends KeyPage {
+/** The keys of a page that one master owns. */
+interface OwnedKeys extends KeyPage {
   readonly master: Master;
-  readonly indexes: readonly number[];
-}
-
-export function splitByOwner({ masters, ownerOf }: RestoreTarget, { db, keys }: KeyPage): OwnedKeys[] {
-  if (masters.length === 1) return [{ db, keys, master: masters[0], indexes: keys.map((_, i) => i) }];
-  return Array.from(
-    Map.groupBy(keys.keys(), (i) => ownerOf(keys[i] ?? '')),
-    ([master, indexes]) => ({ db, keys: indexes.map((i) => keys[i] ?? ''), master, indexes }),
-  );
 }
 
 /** Asks each master about its keys of a page. @returns the answers in the order of the page */
@@ -67,14 +58,20 @@ export async function askOwners<T>(
   page: KeyPage,
   ask: (owned: OwnedKeys) => Promise<readonly T[]>,
 ): Promise<T[]> {
+  const { db, keys } = page;
+  const [master, another] = target.masters;
+  if (!another) return [...(await ask({ ...page, master }))];
   const answers = new Array<T>(page.keys.length);
   await settleAll(
-    splitByOwner(target, page).map(async (owned) => {
-      const own = await ask(owned);
-      owned.indexes.forEach((index, i) => {
-        answers[index] = own[i] as T;
-      });
-    }),
+    Array.from(
+      Map.groupBy(keys.keys(), (i) => target.ownerOf(keys[i] ?? '')),
+      async ([owner, indexes]) => {
+        const own = await ask({ db, keys: indexes.map((i) => keys[i] ?? ''), master: owner });
+        indexes.forEach((index, i) => {
+          answers[index] = own[i] as T;
+        });
+      },
+    ),
   );
   return answers;
 }
@@ -114,11 +111,17 @@ export class Comparison {
 
   /**
    * How the topology has the keys of a temporary server. `extra` is for one that has expired there.
+   * @param onPresent is told how many of the keys a master certainly has
    * @throws MastersChanged, Failure, Cancelled, and connection errors
    */
-  async compare(target: RestoreTarget, source: LoadedServer, page: KeyPage): Promise<Verdict[]> {
+  async compare(
+    target: RestoreTarget,
+    source: LoadedServer,
+    page: KeyPage,
+    onPresent?: (count: number) => void,
+  ): Promise<Verdict[]> {
     if (!(await this.hasDatabase(page.db))) return page.keys.map(() => 'missing');
-    return askOwners(target, page, (owned) => this.#compareOwned(source, owned));
+    return askOwners(target, page, (owned) => this.#compareOwned(source, owned, onPresent));
   }
 
   /** What a master has under these names now, exactly enough to notice a later change. @throws as compare */
@@ -148,7 +151,11 @@ export class Comparison {
   }
 
   /** Only keys whose first reading leaves a doubt are read again, since a backup changes only by expiry. */
-  async #compareOwned(source: LoadedServer, owned: OwnedKeys): Promise<Verdict[]> {
+  async #compareOwned(
+    source: LoadedServer,
+    owned: OwnedKeys,
+    onPresent?: (count: number) => void,
+  ): Promise<Verdict[]> {
     const { master, db, keys } = owned;
     const [saved, live] = await Promise.all([this.sideOf(source), this.sideOf(master)]);
     const compareSlowly = async (some: readonly string[]): Promise<Verdict[]> =>
@@ -170,6 +177,7 @@ export class Comparison {
       digestLinesOf(live, live.command, owned, request),
     ]);
     await this.#assertServed(master, owned, copies);
+    onPresent?.(copies.filter((line) => !line.startsWith('none ')).length);
     const now = await this.#now([source, master]);
     const toleranceMs = saved.isExact && live.isExact ? 0 : INEXACT_MS;
     const doubts: number[] = [];

@@ -1,6 +1,7 @@
 import type { Backup } from '../../../core/model/backup';
 import { ownSlots } from '../../../core/model/cluster-facts';
 import { formatCount } from '../../../core/model/format';
+import { keysIn } from '../../../core/model/parse/info';
 import { eachSlot, SLOT_COUNT, type SlotRange } from '../../../core/model/slot-ranges';
 import { type Bytes, slotOf } from '../../../core/model/slots/key-names';
 import { text } from '../../../core/model/text';
@@ -64,6 +65,11 @@ export function findDifferences(
   });
 }
 
+const WRITE_COUNTERS = ['rdb_changes_since_last_save', 'rdb_last_save_time', 'master_repl_offset'];
+
+/** Keeps both servers busy while this process handles their replies. */
+const PAGES_AT_ONCE = 3;
+
 interface ListedKey extends Pick<KeyDifference, 'kind' | 'db' | 'key'> {
   readonly source: LoadedServer | undefined;
 }
@@ -71,6 +77,8 @@ interface ListedKey extends Pick<KeyDifference, 'kind' | 'db' | 'key'> {
 class DifferenceSearch {
   readonly #counts = { same: 0, onlyInBackup: 0, different: 0, unchecked: 0, onlyInTopology: 0 };
   readonly #listed: ListedKey[] = [];
+  /** How many keys of the backup the masters were seen to have. */
+  #present = 0;
   /** For each temporary server, a 1 for each slot in which it has keys. */
   readonly #slots: readonly Uint8Array[];
 
@@ -91,15 +99,26 @@ class DifferenceSearch {
     const compared = progressCounter(operation, (count) =>
       text('Checking keys: {0} of {1}', formatCount(count), total),
     );
+    const before = await this.#readState();
     await settleAll(sources.map((source, i) => this.#compareSavedKeys(source, i, compared)));
     const scanned = progressCounter(operation, (count) =>
       text('Looking for keys that the backup lacks: {0} checked', formatCount(count)),
     );
     const scope = this.#scope();
-    await settleAll(this.target.masters.map((master) => this.#findNewKeys(master, scope, scanned)));
+    // If nobody has written, and all keys of the topology were met, it has no others.
+    const hasNoOthers = this.#present === before.keys && (await this.#readState()).writes === before.writes;
+    if (!hasNoOthers)
+      await settleAll(this.target.masters.map((master) => this.#findNewKeys(master, scope, scanned)));
     const keys = await this.#describeListed();
     await masters.assertUnchanged();
     return { counts: this.#counts, keys };
+  }
+
+  /** The masters' number of keys, and a text that changes with every write. */
+  async #readState(): Promise<{ readonly keys: number; readonly writes: string }> {
+    const infos = await settleAll(this.target.masters.map((master) => infoOf(master)));
+    const writes = infos.flatMap((info) => WRITE_COUNTERS.map((field) => info.get(field))).join();
+    return { keys: sum(infos.map(keysIn)), writes };
   }
 
   #add(kind: DifferenceKind | 'same', db: number, key: Bytes, source?: LoadedServer): void {
@@ -114,15 +133,21 @@ class DifferenceSearch {
     const { comparison, target } = this;
     const slots = this.#slots[index] ?? [];
     const pages = scanPages(await comparison.sideOf(source), source.keys.keys(), comparison.signal);
-    await readingAhead(pages, async (page) => {
-      const verdicts = await comparison.compare(target, source, page);
-      page.keys.forEach((key, i) => {
-        slots[slotOf(key)] = 1;
-        const kind = KINDS[verdicts[i] ?? 'unchecked'];
-        if (kind) this.#add(kind, page.db, key, source);
-      });
-      compared(page.keys.length);
-    });
+    await readingAhead(
+      pages,
+      async (page) => {
+        const verdicts = await comparison.compare(target, source, page, (count) => {
+          this.#present += count;
+        });
+        page.keys.forEach((key, i) => {
+          slots[slotOf(key)] = 1;
+          const kind = KINDS[verdicts[i] ?? 'unchecked'];
+          if (kind) this.#add(kind, page.db, key, source);
+        });
+        compared(page.keys.length);
+      },
+      PAGES_AT_ONCE,
+    );
   }
 
   /** A 1 for each slot that the backup covers. Call it once the backup's keys have been read. */
@@ -139,15 +164,19 @@ class DifferenceSearch {
     if (isCluster && !eachSlot(ownSlots(master.node)).some((slot) => scope[slot] === 1)) return;
     const side = await comparison.sideOf(master);
     const databases = keyCounts(await infoOf(master, 'keyspace')).keys();
-    await readingAhead(scanPages(side, databases, comparison.signal), async ({ db, keys }) => {
-      // No client sees what a master has left in the slots of another.
-      const visible = keys.filter((key) => scope[slotOf(key)] === 1 && target.ownerOf(key) === master);
-      const unsaved = await this.#withoutSaved({ db, keys: visible });
-      // A key that is in neither place by now has expired in both.
-      const exists = await existingKeys(side, { db, keys: unsaved }, isCluster ? 'singly' : 'together');
-      for (const [i, key] of unsaved.entries()) if (exists[i]) this.#add('onlyInTopology', db, key);
-      scanned(keys.length);
-    });
+    await readingAhead(
+      scanPages(side, databases, comparison.signal),
+      async ({ db, keys }) => {
+        // No client sees what a master has left in the slots of another.
+        const visible = keys.filter((key) => scope[slotOf(key)] === 1 && target.ownerOf(key) === master);
+        const unsaved = await this.#withoutSaved({ db, keys: visible });
+        // A key that is in neither place by now has expired in both.
+        const exists = await existingKeys(side, { db, keys: unsaved }, isCluster ? 'singly' : 'together');
+        for (const [i, key] of unsaved.entries()) if (exists[i]) this.#add('onlyInTopology', db, key);
+        scanned(keys.length);
+      },
+      PAGES_AT_ONCE,
+    );
   }
 
   async #withoutSaved({ db, keys }: KeyPage): Promise<readonly Bytes[]> {

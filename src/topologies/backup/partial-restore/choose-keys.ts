@@ -65,6 +65,8 @@ export interface ChosenKeys {
   readonly pages: readonly ChosenPage[];
   /** How many keys of the backup were selected, including those that need no restore. */
   readonly selected: number;
+  /** How many of the listed keys have expired in the backup since the list was made. */
+  readonly expired: number;
 }
 
 const PAGE_KEYS = 1000;
@@ -77,6 +79,7 @@ export async function chooseKeys(
 ): Promise<ChosenKeys> {
   const pages: ChosenPage[] = [];
   let selected = listed.length;
+  let expired = listed.length;
   const checked = progressCounter(operation, (count) =>
     text('Looking for keys to restore: {0} checked', formatCount(count)),
   );
@@ -104,9 +107,10 @@ export async function chooseKeys(
           .filter((_, i) => isHere[i])
           .map(({ key, fingerprint = ABSENT }) => [key, fingerprint] as const);
         pages.push(new ChosenPage(source, db, chosen));
+        expired -= chosen.length;
       }
   }
-  return { pages: pages.filter(({ count }) => count > 0), selected };
+  return { pages: pages.filter(({ count }) => count > 0), selected, expired };
 }
 
 async function assertDatabase(comparison: Comparison, db: number): Promise<void> {

@@ -83,7 +83,7 @@ export function restoreSomeKeys(
     backup,
     topologyId,
     selection,
-    async (comparison, { pages, selected }, losses) => {
+    async (comparison, { pages, selected, expired }, losses) => {
       refuseLoss(operation, losses, text('Raise the memory limit.'));
       if (pages.some(({ replacements }) => replacements > 0)) {
         const { saved } = await listBackups(await monitor.connect(), operation.signal);
@@ -93,7 +93,13 @@ export function restoreSomeKeys(
       const writer = new KeyWriter(work, comparison, pages);
       operation.step(text('Restoring keys: {0} of {1}', '0', formatCount(writer.total)));
       try {
-        return { ...(await writer.run()), selected, safetyBackup: progress.safetyBackup };
+        const written = await writer.run();
+        return {
+          ...written,
+          expired: expired + written.expired,
+          selected,
+          safetyBackup: progress.safetyBackup,
+        };
       } finally {
         progress.written = writer.countWritten();
       }

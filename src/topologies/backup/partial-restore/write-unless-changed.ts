@@ -3,12 +3,12 @@
 import { Failure } from '../../../core/model/failure';
 import { text } from '../../../core/model/text';
 import { NodeConnection } from '../../../core/redis/connection';
-import { ConnectionLost } from '../../../core/redis/reply';
+import { ConnectionLost, ServerError } from '../../../core/redis/reply';
 import { compareDigests } from '../../compare-data/compare-keys';
 import { type KeyBatch, RECORD } from '../../compare-data/key-batch';
 import { DIGEST_FUNCTIONS, type DigestLine, PAGE_BYTES, parseDigest } from '../../compare-data/key-digests';
 import { packStrings } from '../../compare-data/key-pages';
-import { BULK_MS, listOf, runIn, type Server } from '../../compare-data/keyspace';
+import { BULK_MS, listOf, runIn, type Server, tryIn } from '../../compare-data/keyspace';
 import { targetOf, type Work } from '../../nodes/node-handle';
 import type { Comparison } from '../diff/comparison';
 import type { LoadedServer } from '../restore/loaded-server';
@@ -74,8 +74,8 @@ export async function writeUnlessChanged(
 ): Promise<void> {
   const { master, batch, fingerprints, onWritten } = write;
   const { command } = await comparison.sideOf(master);
-  const large: number[] = command ? [] : [...fingerprints.keys()];
-  for (let done = large.length; done < batch.count;) {
+  const watched: number[] = command ? [] : [...fingerprints.keys()];
+  for (let done = watched.length; done < batch.count;) {
     const script = [
       'EVAL',
       WRITE,
@@ -84,16 +84,22 @@ export async function writeUnlessChanged(
       batch.slice(done).packed(),
       packStrings(fingerprints.slice(done)),
     ];
-    const [reply] = await runIn(master, batch.db, [script]);
+    const [reply] = await tryIn(master, batch.db, [script]);
+    if (reply instanceof ServerError) {
+      // A login may be allowed to run only scripts that read.
+      if (!/^NOPERM|unknown command/.test(reply.message)) throw rejected(master, reply.message);
+      watched.push(...fingerprints.keys().drop(done));
+      break;
+    }
     const [outcomes = '', error] = listOf(reply).map(String);
     for (const outcome of outcomes) {
       if (outcome === WRITTEN) onWritten(done);
-      if (outcome === TOO_LARGE) large.push(done);
+      if (outcome === TOO_LARGE) watched.push(done);
       done++;
     }
     if (error !== undefined) throw rejected(master, error);
   }
-  if (large.length > 0) await writeWatched(work, comparison, write, large);
+  if (watched.length > 0) await writeWatched(work, comparison, write, watched);
 }
 
 /** Uses WATCH, for large values and for servers without scripts. It takes several round trips for each key. */

@@ -32,7 +32,12 @@ testRows<[Shape, string, Partial<Spec>]>([
       keys: [],
     });
 
+    // As many keys as before do not prove that there is no new one.
+    await stage.send(['RENAME', 'plain:0', '{plain:0}b']);
+    expect(listed(await stage.diff(backup))).toEqual(['onlyInBackup plain:0', 'onlyInTopology {plain:0}b']);
+
     await stage.send(
+      ['RENAME', '{plain:0}b', 'plain:0'],
       ['DEL', BINARY],
       ['DEL', ''],
       ['DEL', 'expires'],

@@ -33,6 +33,7 @@ const numbered = (count: number, command: (i: number) => string[]): string[][] =
 test.each([
   ['with scripts', '+@all'],
   ['without scripts', '-@scripting'],
+  ['with scripts that only read', '-eval'],
 ])(
   '%s, keys that a client writes after they were chosen are left as they are',
   async (_, rights) => {

@@ -115,3 +115,31 @@ journey('a Quick Fix first backs up the keys that it would cost', 'compose-backu
   await picture('backed-up');
   expect(await workbench.editorText()).toContain('--replicaof master 6379');
 });
+
+journey(
+  'a Quick Fix offers to stop a running server whose keys it would cost',
+  'compose-stop',
+  async (me) => {
+    const { workbench, editor } = me;
+    const files = { 'compose.yaml': COMPOSE.replace(' --replicaof localhost 6379', '') };
+    const project = await ComposeProject.start(files, editor.server.profile.workspaceDir);
+    await project.says('replica', 'MSET a 1 b 2', /OK/);
+    await project.write('compose.yaml', `name: ${project.prefix}\n${COMPOSE}`);
+    await workbench.page.keyboard.press('ControlOrMeta+P');
+    await workbench.quickInput.fill('compose.yaml');
+    await workbench.quickInput.choose('compose.yaml');
+    await workbench.runCommand('Problems: Focus on Problems View');
+
+    await quickFix(workbench, problemRows(workbench, 'master-address'), 'Set “replicaof master 6379”');
+    await workbench.answerDialog('Apply this fix?', 'Apply');
+    await workbench.answerDialog(
+      `Stop ${project.name('replica')} and apply the fix?`,
+      'Back Up, Stop and Apply',
+    );
+    await workbench.notification(/is in the backup .*: 2 keys/).waitFor();
+    expect(await workbench.editorText()).toContain('--replicaof master 6379');
+    expect(await project.docker('inspect', '--format', '{{.State.Status}}', project.name('replica'))).toBe(
+      'exited',
+    );
+  },
+);

@@ -8,11 +8,15 @@ const triedAt = new Map<string, number>();
 const RETRY_MS = 30_000;
 
 /** Undoes the temporary changes of interrupted operations, and tells the user. @throws Failure */
-export async function undoAllLeftChanges(context: Pick<CommandContext, 'monitor' | 'notify'>): Promise<void> {
-  const { monitor } = context;
+export async function undoAllLeftChanges(
+  context: Pick<CommandContext, 'locks' | 'monitor' | 'notify'>,
+): Promise<void> {
+  const { locks, monitor } = context;
   for (const topology of monitor.store.topologies) {
     const isDue = monitor.now() - (triedAt.get(topology.id) ?? 0) > RETRY_MS;
     if (!isDue || topology.temporaryChanges !== 'left') continue;
+    // An operation undoes them itself at its end, and knows which nodes it has started.
+    if (locks.doing(topology) || topology.activities?.some(({ endedAt }) => endedAt === undefined)) continue;
     triedAt.set(topology.id, monitor.now());
     await checkLeftChanges(context, topology.id);
   }

@@ -222,7 +222,7 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     await restoreAndDie(backup.id, t.id, 'Taking a consistent snapshot');
     await fixture.monitor.relist();
     const notes: string[] = [];
-    await undoAllLeftChanges({ monitor: fixture.monitor, notify: (note) => void notes.push(render(note)) });
+    await undoAllLeftChanges({ ...fixture.app, notify: (note) => void notes.push(render(note)) });
     expect(notes.join()).toContain('can read and write again');
     expect(await run(master, 'INCR {b}count')).toBe(1);
   });

@@ -8,6 +8,7 @@ import { readFile } from '../../../../src/core/docker/files/files';
 import { LABEL } from '../../../../src/core/docker/labels';
 import { readChangeNotes } from '../../../../src/core/docker/records/change-notes';
 import { createVolume, listVolumesWith, removeVolume } from '../../../../src/core/docker/volumes/volumes';
+import { TopologyLocks } from '../../../../src/core/locks/topology-locks';
 import { DATA_CONF } from '../../../../src/core/model/config/node-paths';
 import { ignoring, isFailure } from '../../../../src/core/model/failure';
 import type { ChangeNote } from '../../../../src/core/model/observed/change-note';
@@ -98,7 +99,11 @@ test('settings stay while their process lives; afterwards, a window sets back th
 
   await fixture.see(t.id, 'the changes are left', 20_000, (now) => now.temporaryChanges === 'left');
   const said: string[] = [];
-  await undoAllLeftChanges({ monitor: fixture.monitor, notify: (what) => void said.push(render(what)) });
+  await undoAllLeftChanges({
+    locks: new TopologyLocks(() => 'a window'),
+    monitor: fixture.monitor,
+    notify: (what) => void said.push(render(what)),
+  });
   expect(said).toEqual([expect.stringMatching(/previous values again: maxmemory\.$/)]);
   expect(await setting(server, 'maxmemory')).toBe('0');
   expect(await setting(server, 'maxmemory-policy')).toBe('volatile-ttl');

@@ -27,7 +27,7 @@ async function fill(project: ComposeProject, name = 'master'): Promise<void> {
 
 /** Repairs the servers and the files, and runs the printed commands in a shell. */
 async function repairAndFollow(project: ComposeProject, name = 'master') {
-  const { stdout } = await project.lab('repair', name, '--yes', '--write');
+  const { stdout } = await project.lab('repair', name, '--yes', '--write', '--stop-servers');
   // Commands that could delete data stay inside their warning. The others end the result.
   const inline = /It takes effect with (?<listed>.*), run in (?<folder>.*?)\.(?: .*)?$/m.exec(stdout);
   const below =

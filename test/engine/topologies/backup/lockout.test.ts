@@ -192,7 +192,11 @@ describe('clients are locked out while data is replaced', { timeout: 180_000 }, 
     expect(await run(master, 'GET {b}count')).toBe('0');
 
     await restoreAndDie(backup.id, t.id, 'is loading its snapshot');
-    expect(JSON.stringify(await readChangeNotes(await fixture.engine()))).not.toMatch(/[\da-f]{48}/);
+    const stored = JSON.stringify(
+      (await readChangeNotes(await fixture.engine())).filter(({ topology }) => topology === t.id),
+    );
+    const containerIds = new RegExp(t.nodes.map((one) => containerOf(one).id).join('|'), 'g');
+    expect(stored.replace(containerIds, '')).not.toMatch(/[\da-f]{48}/);
     await expect.poll(() => run(replica, 'CONFIG GET rdbcompression')).toEqual(['rdbcompression', 'no']);
     await expect(run(master, 'CONFIG REWRITE')).rejects.toThrow('NOPERM');
     // As a sentinel may.

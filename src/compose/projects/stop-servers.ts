@@ -6,6 +6,7 @@ import { text } from '../../core/model/text';
 import { containerOf, observedRole } from '../../core/model/topology';
 import { firstOfEach } from '../../core/model/util/collections';
 import type { NodeControl } from '../../core/monitor/roles';
+import { readStartup } from '../../core/startup/read-startup';
 import { dumpFileOf } from '../../topologies/backup/snapshots/consistent-save';
 import type { Server, Work } from '../../topologies/nodes/node-handle';
 import { settleAll } from '../../topologies/nodes/wait';
@@ -53,7 +54,10 @@ async function keepsItsKeys(monitor: NodeControl, { node, place }: RunningServer
   if (!folder.kept.every(({ mount }) => mounted.includes(basename(mount.source)))) return false;
   const saving = await dumpFileOf({ name: node.name, connection: await monitor.connectionTo(node.id) });
   if (`${saving.folder}/${saving.file}` !== folder.snapshotFile) return false;
-  return reloads === 'aof' ? node.answer.server.appendOnlyFile === true : saving.itsOwn;
+  if (reloads === 'aof') return node.answer.server.appendOnlyFile === true;
+  // A shell may keep the stop signal from the server, which is then killed before it can save.
+  const { runsOnlyServer } = await readStartup(await monitor.connect(), place.row.facts.id);
+  return saving.itsOwn && runsOnlyServer === true;
 }
 
 /**

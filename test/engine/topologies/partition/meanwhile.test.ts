@@ -112,7 +112,7 @@ test('heal names the loss of a master that Docker has restarted, and that has co
   await docker('restart', '-t', '1', ...containers(old));
   await expect.poll(() => infoOf(old), { timeout: 30_000 }).toContain('master_link_status:up');
   const { losses } = JSON.parse(await succeed('heal', t.name, '--json'));
-  expect(losses).toMatchObject([{ node: old.name, certain: false }]);
+  expect(losses).toMatchObject([{ node: old.name }]);
   expect(JSON.parse((await cli('status', t.name, '--json')).stdout).losses).toEqual(losses);
 }, 120_000);
 

@@ -36,7 +36,6 @@ journey(
       expect(await dashboard.frame.locator('.shape .crown').count()).toBe(2);
       await picture('2-split-brain');
     });
-    await dashboard.button('Console').click();
     await dashboard.frame.getByLabel(`Command for ${old.name}`).fill('SET typed yes');
     await workbench.page.keyboard.press('Enter');
     await dashboard.frame.locator('.console-log pre', { hasText: 'OK' }).waitFor();

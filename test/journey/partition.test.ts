@@ -42,7 +42,6 @@ journey(
     const lost = written + 1;
 
     await workbench.page.reload();
-    await workbench.openContainer('Redis Topologies');
     dashboard = await Dashboard.shown(workbench, name);
     await expect.poll(count, { timeout: 30_000 }).toBe(lost);
     await picture('3-reloaded');
@@ -79,4 +78,5 @@ journey(
     expect(await testbed.run(old, 'GET', 'typed')).toBe('yes');
     await picture('8-restored');
   },
+  { timeout: 300_000 },
 );

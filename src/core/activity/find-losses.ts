@@ -6,6 +6,7 @@ import { debugOf } from '../model/failure';
 import { writesInRange } from '../model/losses/background-traffic';
 import type { DataLoss } from '../model/losses/data-loss';
 import { type DiscardedRange, findDiscardedRanges, wasLinkAlive } from '../model/losses/discarded-ranges';
+import { lossesAfterRestart } from '../model/losses/restarted-masters';
 import { type Info, parseInfo } from '../model/parse/info';
 import { fieldsOf } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
@@ -66,7 +67,11 @@ export async function findLosses(
         : { ...loss, kind: 'crashed' },
     );
   }
-  return { losses, harmlessStreams };
+  const explained = ranges.map(({ end }) => end.replicationId);
+  return {
+    losses: [...losses, ...lossesAfterRestart(topology, logs, explained, source.now())],
+    harmlessStreams,
+  };
 }
 
 type Amount = Pick<Extract<DataLoss, { kind: 'discarded' }>, 'writes' | 'bytes' | 'listedAfter'>;

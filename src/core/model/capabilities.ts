@@ -159,7 +159,7 @@ export type TopologyCapability =
   | 'dismissible'
   /** The user can say which other servers belong to it. */
   | 'joinable'
-  /** Some of its nodes are partitioned from the others. */
+  /** Some of its nodes are partitioned from the others, or were until they stopped. */
   | 'healable'
   | 'startableAll'
   | 'exercise'
@@ -195,7 +195,7 @@ export function topologyCapabilities(topology: TopologySnapshot): readonly Topol
   if (openSlots(topology).length > 0 && !hidesFindings(topology)) found.push('unfinished');
   if (able.has('reachable')) found.push(...growthCapabilities(topology));
   if (startableNodes(topology).length > 0) found.push('startableAll');
-  if (topology.partition) found.push('healable');
+  if (topology.partition ?? topology.unhealed) found.push('healable');
   if (topology.exercise) found.push('exercise');
   if (offersSolution(topology)) found.push('exerciseStep');
   if (topology.exercise && openStep(topology) === undefined) found.push('exerciseDone');

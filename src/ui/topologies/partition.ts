@@ -38,7 +38,7 @@ export const healCommand: Command = async (from, args) => {
   const { context, topology: chosen } = await pickTopology(from, args, which, 'healable');
   const topology = await context.monitor.query(chosen.id);
   const proposal = await proposeHeal(context, topology);
-  if (!topology.partition) return context.notify(proposal.title);
+  if (!topology.partition && !topology.unhealed) return context.notify(proposal.title);
   const doing = t('Healing the partition of {0}', topology.name);
   const { summary, remarks } = await confirmAndRun(context, proposal, t('Heal'), doing);
   if (remarks.length === 0) tellResult(context, topology.id, summary);

@@ -1,7 +1,7 @@
-import type { DataLoss } from './losses/data-loss';
-import type { ReplicationLogs } from './losses/replication-log';
-import type { TopologySnapshot } from './snapshot';
-import { masterOf } from './topology';
+import type { TopologySnapshot } from '../snapshot';
+import { masterOf } from '../topology';
+import type { DataLoss } from './data-loss';
+import type { ReplicationLogs } from './replication-log';
 
 /**
  * The losses of masters that were cut off, came back from a restart as masters, and then had to copy another one. Such a

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { FailedResync } from '../../../../src/core/model/losses/replication-log';
-import { lossesAfterRestart } from '../../../../src/core/model/restarted-masters';
-import { master, observed, replica, topology } from '../../../fixtures/offline/observed';
+import type { FailedResync } from '../../../../../src/core/model/losses/replication-log';
+import { lossesAfterRestart } from '../../../../../src/core/model/losses/restarted-masters';
+import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
 const demoted = {
   ...topology('sentinel', [observed(0, master()), observed(1, replica(0))]),

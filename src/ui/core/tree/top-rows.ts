@@ -204,6 +204,7 @@ function savedRow(sessionId: string, backup: Backup): Row {
     icon: 'database',
     tooltip: () =>
       markdownTable(backup.name, [
+        [t('Topology'), source],
         [t('Saved'), at],
         [t('Server'), backup.server],
         [t('Size'), formatBytes(totalBytes(backup))],

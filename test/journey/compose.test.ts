@@ -131,7 +131,6 @@ journey(
     await workbench.runCommand('Problems: Focus on Problems View');
 
     await quickFix(workbench, problemRows(workbench, 'master-address'), 'Set “replicaof master 6379”');
-    await workbench.answerDialog('Apply this fix?', 'Apply');
     await workbench.answerDialog(
       `Stop ${project.name('replica')} and apply the fix?`,
       'Back Up, Stop and Apply',

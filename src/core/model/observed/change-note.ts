@@ -1,7 +1,5 @@
 /** What an operation notes before it changes a server for a while. topologies/temporary-changes writes and undoes it. */
 
-import type { NodeSnapshot, TopologySnapshot } from '../snapshot';
-
 /** The settings that operations change for a while. Their values are stored in labels, so none may be a secret. */
 export const TEMPORARY_SETTINGS = [
   'cluster-allow-reads-when-down',
@@ -75,15 +73,24 @@ export interface ChangeNote {
   readonly changes: readonly TemporaryChange[];
 }
 
-export const changedNode = ({ id, container, port }: NodeSnapshot): ChangedNode => ({
+/** The part of a node's snapshot that identifies it. */
+interface NodeIdentity {
+  readonly id: string;
+  readonly port: number;
+  readonly container?: { readonly id: string } | undefined;
+}
+
+export const changedNode = ({ id, container, port }: NodeIdentity): ChangedNode => ({
   node: id,
   container: container?.id,
   port,
 });
 
-export const isChangeOf = (change: ChangedNode, { id, container, port }: NodeSnapshot): boolean =>
+export const isChangeOf = (change: ChangedNode, { id, container, port }: NodeIdentity): boolean =>
   change.node === id ||
   (container !== undefined && change.container === container.id && change.port === port);
 
-export const isNoteOf = ({ topology, changes }: ChangeNote, { id, nodes }: TopologySnapshot): boolean =>
-  topology === id || changes.some((change) => nodes.some((node) => isChangeOf(change, node)));
+export const isNoteOf = (
+  { topology, changes }: ChangeNote,
+  { id, nodes }: { readonly id: string; readonly nodes: readonly NodeIdentity[] },
+): boolean => topology === id || changes.some((change) => nodes.some((node) => isChangeOf(change, node)));

@@ -122,7 +122,9 @@ describe('a node that was killed by a process that was killed too', () => {
     return { t, server };
   }
 
-  test('gets its settings and users back at its start, also after prunes; no label has a password', async () => {
+  test('gets its settings and users back at its start, also after prunes; no label has a password', {
+    tags: ['core'],
+  }, async () => {
     const { t, server } = await killedWithSettings();
     await status(t);
     await pruneVolumes(t);

@@ -25,13 +25,11 @@ export async function quickPickMany<T extends QuickPickItem>(
   { placeHolder, matchOnDescription = false }: QuickPickOptions,
 ): Promise<readonly T[]> {
   const input = window.createQuickPick<T>();
-  Object.assign(input, {
-    items,
-    placeholder: placeHolder,
-    matchOnDescription,
-    canSelectMany: true,
-    ignoreFocusOut: true,
-  });
+  input.canSelectMany = true;
+  input.placeholder = placeHolder;
+  input.matchOnDescription = matchOnDescription;
+  input.ignoreFocusOut = true;
+  input.items = items;
   const chosen = new Promise<readonly T[]>((resolve, reject) => {
     input.onDidAccept(() => {
       const picked = input.selectedItems.length > 0 ? input.selectedItems : input.activeItems;

@@ -59,7 +59,10 @@ async function lab(...args: string[]): Promise<Measurement> {
 const json = async (...args: string[]) => JSON.parse((await lab(...args, '--json')).stdout);
 
 async function fill(name: string, salt: string): Promise<void> {
-  const { nodes }: { nodes: { name: string; role: string; publishedPort: number }[] } = await json('status', name);
+  const { nodes }: { nodes: { name: string; role: string; publishedPort: number }[] } = await json(
+    'status',
+    name,
+  );
   for (const { name: container, publishedPort: port } of nodes.filter(({ role }) => role === 'master'))
     for (let first = 1; first <= KEYS; first += KEYS_AT_ONCE) {
       const script = ['EVAL', FILL, '0', String(first), String(first + KEYS_AT_ONCE - 1), salt];

@@ -58,3 +58,32 @@ test('a loss stays in the header, without a check mark, until it is dismissed', 
   expect(await o.offences()).toEqual([]);
   await o.close();
 });
+
+test('the banner and the entry lead to the lost writes, as far as a backup has them', async () => {
+  const o = await open({ width: 1100, height: 700 });
+  const loss = {
+    kind: 'discarded',
+    ...BETWEEN,
+    stream: 'a',
+    at: NOW,
+    writes: { least: 3, most: 3 },
+  } as const;
+  const offered = async (more: { backup?: string; listedAfter?: number }): Promise<string[]> => {
+    await o.show(sentinel(), {}, { timeline: entriesOf(timelineOf({ ...loss, ...more })) });
+    return o.page.locator('.loss-actions > *').allTextContents();
+  };
+  expect(await offered({})).toEqual(['Dismiss']);
+  expect(await offered({ backup: 'kept' })).toEqual(['Compare with Backup…', 'Dismiss']);
+  expect(await offered({ backup: 'kept', listedAfter: 0 })).toEqual([
+    'Show Lost Writes',
+    'Compare with Backup…',
+    'Dismiss',
+  ]);
+  await button(header(o), 'Compare with Backup…').click();
+  await sidePanel(o).getByRole('button', { name: 'Show Lost Writes' }).click();
+  expect((await calls(o)).slice(-2)).toMatchObject([
+    { action: 'compareBackup', loss: 'loss.a' },
+    { action: 'showLostWrites', loss: 'loss.a' },
+  ]);
+  await o.close();
+});

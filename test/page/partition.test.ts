@@ -80,9 +80,11 @@ test('a backup is promised, except in an exercise', async () => {
   const o = await open();
   const said = () => shape(o).locator('.sole-writes').textContent();
   await o.show(splitBrain());
-  expect(await said()).toMatch(/Heal Partition keeps them in a backup\.$/);
+  expect(await said()).toMatch(/Heal Partition keeps them in a backup\.Show Lost Writes$/);
   await o.show({ ...splitBrain(), exercise: { shape: 'sentinel', done: 6 } });
-  expect(await said()).toMatch(/a replica of sessions-6380\.$/);
+  expect(await said()).toMatch(/a replica of sessions-6380\.Show Lost Writes$/);
+  await shape(o).getByRole('button', { name: 'Show Lost Writes' }).click();
+  expect((await calls(o)).at(-1)).toMatchObject({ name: 'topology', action: 'showLostWrites' });
   await o.close();
 });
 

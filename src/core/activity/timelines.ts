@@ -20,7 +20,7 @@ import type { TimelineChange, TimelineEntry } from './entry';
 import { UNDER_WAY } from './grouped-events';
 import type { KeptEntry } from './kept-entry';
 import { LogTimes } from './log-times';
-import { LossRecorder } from './loss-recorder';
+import type { LossRecorder } from './loss-recorder';
 import type { SentinelSource, SentinelSubscriptions } from './sentinel-subscriptions';
 import { ServerClock } from './server-clock';
 import { KEPT_MS, MAX_ENTRIES, Timeline } from './timeline';
@@ -97,7 +97,7 @@ export class Timelines {
   );
   /** Since when each healthy topology has had no event. Infinity once its entries have been closed. */
   readonly #calmSince = new Map<string, number>();
-  readonly #lossRecorders = new Map<string, LossRecorder>();
+  readonly #lossRecorders = new Map<string, Promise<LossRecorder>>();
   /** Joins what other processes have stored. Whoever stores the timelines sets it. Never rejects. */
   readStored: () => Promise<void> = async () => {};
   #sentinels: SentinelSubscriptions | undefined;
@@ -116,7 +116,9 @@ export class Timelines {
       source.store.subscribe((change) => this.#saw(change)),
       source.store.onLoss(({ topology: { id, shape }, loss }) => {
         const wasRequested = shape === 'sentinel' && this.#timeline(id).wasRequested(loss.node);
-        this.#recorderOf(id).addPolled(loss.kind === 'discarded' ? { ...loss, wasRequested } : loss);
+        this.#withRecorder(id, (recorder) =>
+          recorder.addPolled(loss.kind === 'discarded' ? { ...loss, wasRequested } : loss),
+        );
       }),
       source.onEvent?.((event) => this.#happened(event)) ?? (() => {}),
       source.onAttention(() => this.#listen()),
@@ -145,7 +147,7 @@ export class Timelines {
   note(topologyId: string, { at = this.source.now(), ...said }: OperationEvent): void {
     const about = `operation ${++this.#operations}`;
     this.#add(topologyId, [{ ...said, at, kind: 'operation', about, state: 'told' }]);
-    if (said.drill) this.#lossRecorders.get(topologyId)?.enterAll();
+    if (said.drill) this.#withRecorder(topologyId, (recorder) => recorder.enterAll());
   }
 
   /** Adds an entry for an operation that is starting. @returns a function that records the result in the same entry */
@@ -167,15 +169,15 @@ export class Timelines {
    * @returns the entries of all losses, oldest first, also those that are dismissed
    */
   async findLosses(topologyId: string): Promise<TimelineEntry[]> {
-    await this.#recorderOf(topologyId).search();
+    await (await this.#recorderOf(topologyId)).search();
     return this.latest(topologyId, MAX_ENTRIES).filter(
       ({ loss, lostData }) => loss && !(lostData && isNothing(lostData)),
     );
   }
 
   /** Enters a loss that only an operation knows of, or its proof that a replaced master had no writes of its own. */
-  addLoss(topologyId: string, loss: DataLoss): void {
-    this.#recorderOf(topologyId).add(loss);
+  async addLoss(topologyId: string, loss: DataLoss): Promise<void> {
+    (await this.#recorderOf(topologyId)).add(loss);
   }
 
   /** Ends the naming of these losses, in all windows and commands. */
@@ -186,7 +188,10 @@ export class Timelines {
 
   /** Resolves when all that has been observed is in the timelines. */
   async dated(): Promise<void> {
-    await Promise.all([this.#logTimes.idle(), ...this.#lossRecorders.values().map(({ idle }) => idle)]);
+    await Promise.all([
+      this.#logTimes.idle(),
+      ...this.#lossRecorders.values().map(async (recorder) => (await recorder).idle),
+    ]);
   }
 
   /** What to keep of a topology's timeline for other windows and later sessions. */
@@ -235,16 +240,20 @@ export class Timelines {
       this.#observe(topology.id, events);
       if (change.kind === 'list') continue;
       this.#closeIfCalm(topology);
-      if (this.source.isLookedAt(topology.id)) this.#recorderOf(topology.id).onPoll(topology);
+      if (this.source.isLookedAt(topology.id))
+        this.#withRecorder(topology.id, (recorder) => recorder.onPoll(topology));
     }
   }
 
-  #recorderOf(topologyId: string): LossRecorder {
-    return getOrCreate(
-      this.#lossRecorders,
-      topologyId,
-      () => new LossRecorder(topologyId, this.source, this),
-    );
+  #recorderOf(topologyId: string): Promise<LossRecorder> {
+    return getOrCreate(this.#lossRecorders, topologyId, async () => {
+      this.#rules ??= import('./timeline-rules');
+      return new (await this.#rules).LossRecorder(topologyId, this.source, this);
+    });
+  }
+
+  #withRecorder(topologyId: string, use: (recorder: LossRecorder) => void): void {
+    this.#recorderOf(topologyId).then(use).catch(warnOf(this.source.log, 'looking for lost writes'));
   }
 
   #clockOf({ container }: NodeSnapshot): ServerClock | undefined {

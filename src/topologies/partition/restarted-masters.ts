@@ -80,7 +80,7 @@ export async function enterLosses(
   topologyId: string,
   losses: readonly DataLoss[],
 ): Promise<void> {
-  for (const loss of losses) timeline.addLoss(topologyId, loss);
+  for (const loss of losses) await timeline.addLoss(topologyId, loss);
   // The exchange with the stored activity also writes.
   if (losses.length > 0) await timeline.readStored();
 }

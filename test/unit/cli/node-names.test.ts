@@ -76,6 +76,7 @@ beforeEach(() => {
     sessions: { all: [{ monitor }], topologies: TOPOLOGIES.map((one) => ({ topology: one })) },
     monitor,
     features: { undoInterruptedDrills: async () => [] },
+    timeline: { findLosses: async () => [] },
     at: () => ({ monitor }),
     close: async () => {},
   } as never);

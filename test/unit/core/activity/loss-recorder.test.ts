@@ -40,7 +40,10 @@ function startProcess() {
         't',
         losses().map(({ id }) => id),
       ),
-    poll: () => store.setNodes('t', nodes),
+    poll() {
+      store.setNodes('t', nodes);
+      return timelines.dated();
+    },
     stored: () => unpackRecords(packRecords(timelines.kept('t')) ?? '', isKeptEntry) ?? [],
   };
 }
@@ -55,44 +58,44 @@ const discarded = (more: Partial<Extract<DataLoss, { kind: 'discarded' }>>): Dat
   ...more,
 });
 
-test('processes that know different things of a loss end with one entry that has all of it', () => {
+test('processes that know different things of a loss end with one entry that has all of it', async () => {
   const window = startProcess();
   const command = startProcess();
-  window.timelines.addLoss('t', discarded({ writes: { least: 40, most: 40 } }));
-  command.timelines.addLoss('t', discarded({ bytes: 2000, backup: 'kept', at: NOW - 500 }));
+  await window.timelines.addLoss('t', discarded({ writes: { least: 40, most: 40 } }));
+  await command.timelines.addLoss('t', discarded({ bytes: 2000, backup: 'kept', at: NOW - 500 }));
   expect(command.said()).toEqual([
     'new: n0 discarded writes that it had acknowledged; the backup "kept" has its data',
   ]);
   command.timelines.join('t', window.stored());
-  command.poll();
+  await command.poll();
   window.timelines.join('t', command.stored());
   const whole = ['new: n0 discarded 40 writes that it had acknowledged; the backup "kept" has its data'];
   expect([window.said(), command.said()]).toEqual([whole, whole]);
 });
 
-test('a dismissed loss stays dismissed when a process finds it again days later, and knows more', () => {
+test('a dismissed loss stays dismissed when a process finds it again days later, and knows more', async () => {
   const first = startProcess();
-  first.timelines.addLoss('t', discarded({ bytes: 2000 }));
+  await first.timelines.addLoss('t', discarded({ bytes: 2000 }));
   first.dismiss();
   vi.advanceTimersByTime(3 * KEPT_MS);
   first.timelines.note('t', { severity: 'info', what: text('later'), nodes: [] });
   const second = startProcess();
-  second.timelines.addLoss('t', discarded({ writes: { least: 40, most: 40 }, listedAfter: 100 }));
+  await second.timelines.addLoss('t', discarded({ writes: { least: 40, most: 40 }, listedAfter: 100 }));
   second.timelines.join('t', first.stored());
-  second.poll();
+  await second.poll();
   expect(second.said()).toEqual(['seen: n0 discarded 40 writes that it had acknowledged']);
 });
 
 test('the proof that a master had no writes overrules every doubt', async () => {
   const { timelines, said } = startProcess();
-  timelines.addLoss('t', discarded({ writes: { least: 0 }, bytes: 98 }));
-  timelines.addLoss('t', discarded({ writes: { least: 0, most: 0 } }));
-  timelines.addLoss('t', discarded({ writes: { least: 0, most: 3 } }));
+  await timelines.addLoss('t', discarded({ writes: { least: 0 }, bytes: 98 }));
+  await timelines.addLoss('t', discarded({ writes: { least: 0, most: 0 } }));
+  await timelines.addLoss('t', discarded({ writes: { least: 0, most: 3 } }));
   expect(said()).toEqual(['seen: n0 had no write that n1 lacks, so nothing was lost']);
   expect(await timelines.findLosses('t')).toEqual([]);
 });
 
-test('a loss that release 2.0 has entered is not entered again', () => {
+test('a loss that release 2.0 has entered is not entered again', async () => {
   const { timelines, said } = startProcess();
   const entry = {
     id: 'x',
@@ -104,17 +107,17 @@ test('a loss that release 2.0 has entered is not entered again', () => {
     loss: 'seen',
   } as const;
   timelines.join('t', [{ entry, revision: 1, observed: [], unique: false }]);
-  timelines.addLoss('t', discarded({ bytes: 2000 }));
+  await timelines.addLoss('t', discarded({ bytes: 2000 }));
   expect(said()).toEqual(['seen: old']);
 });
 
-function lossInDrill(loss: DataLoss, lost: number | 'canceled'): string[] {
+async function lossInDrill(loss: DataLoss, lost: number | 'canceled'): Promise<string[]> {
   const { store, timelines, said, poll } = startProcess();
   store.setDrills([], [{ node: 't/n0' } as InterruptedDrill]);
-  poll();
-  timelines.addLoss('t', loss);
+  await poll();
+  await timelines.addLoss('t', loss);
   store.setDrills([], []);
-  poll();
+  await poll();
   expect(said(), 'before the report').toEqual([]);
   const felt = sentinelDrill.felt.map((client) => ({
     ...client,
@@ -124,18 +127,18 @@ function lossInDrill(loss: DataLoss, lost: number | 'canceled'): string[] {
   const drill = { ...sentinelDrill, at: NOW - 9000, felt };
   if (lost !== 'canceled') timelines.note('t', { severity: 'good', what: text('drill'), nodes: [], drill });
   vi.advanceTimersByTime(30_000);
-  poll();
+  await poll();
   return said();
 }
 
-test('a drill that has lost no write is not contradicted', () => {
-  expect(lossInDrill(discarded({ writes: { least: 0, most: 3 } }), 0)).toEqual([]);
-  expect(lossInDrill(discarded({ writes: { least: 2, most: 2 } }), 0)).toEqual([]);
-  expect(lossInDrill(discarded({ bytes: 300 }), 0)).toEqual([]);
+test('a drill that has lost no write is not contradicted', async () => {
+  expect(await lossInDrill(discarded({ writes: { least: 0, most: 3 } }), 0)).toEqual([]);
+  expect(await lossInDrill(discarded({ writes: { least: 2, most: 2 } }), 0)).toEqual([]);
+  expect(await lossInDrill(discarded({ bytes: 300 }), 0)).toEqual([]);
 });
 
-test('a loss during a drill is entered if the drill found one too, did not see the writer, or has no report', () => {
-  expect(lossInDrill(discarded({ bytes: 300 }), 5)).toHaveLength(1);
-  expect(lossInDrill(discarded({ writes: { least: 50, most: 50 } }), 0)).toHaveLength(1);
-  expect(lossInDrill(discarded({ bytes: 300 }), 'canceled')).toHaveLength(1);
+test('a loss during a drill is entered if the drill found one too, did not see the writer, or has no report', async () => {
+  expect(await lossInDrill(discarded({ bytes: 300 }), 5)).toHaveLength(1);
+  expect(await lossInDrill(discarded({ writes: { least: 50, most: 50 } }), 0)).toHaveLength(1);
+  expect(await lossInDrill(discarded({ bytes: 300 }), 'canceled')).toHaveLength(1);
 });

@@ -53,26 +53,19 @@ async function showLostWrites(
   const { name, partition } = topology;
   const { lost, atStake } = await listCurrentLosses(app, topology, operation);
   const lists = [...lost.map(([, list]) => list), ...atStake];
-  const backup = lost.at(-1)?.[1].backup;
+  // Where several backups have a missing key, the newest must come first.
+  const backups = lost.flatMap(([, { backup }]) => (backup ? shellWord(backup.name) : [])).toReversed();
+  const hasWritesAtStake = atStake.some(({ writes }) => writes?.length !== 0);
   const nextCommands = [
-    ...(backup
-      ? [
-          nextCommand('To compare the backup with the present data', 'diff', name, shellWord(backup.name)),
-          nextCommand(
-            'To bring back the missing keys',
-            'restore',
-            name,
-            shellWord(backup.name),
-            '--missing',
-            '--yes',
-          ),
-        ]
-      : []),
+    ...backups.flatMap((backup) => [
+      nextCommand('To compare the backup with the present data', 'diff', name, backup),
+      nextCommand('To bring back the missing keys', 'restore', name, backup, '--missing', '--yes'),
+    ]),
     ...(lost.some(([entry]) => isOpen(entry))
       ? [nextCommand('To dismiss', 'lost-writes', name, '--dismiss')]
       : []),
     ...(partition && atStake.length > 0
-      ? [nextCommand('To back them up and end the partition', 'heal', name)]
+      ? [nextCommand(`To ${hasWritesAtStake ? 'back them up and ' : ''}end the partition`, 'heal', name)]
       : []),
   ];
   const paragraphs = [...lists.map(listLines), nextCommands.flat().filter(Boolean)].filter(
@@ -85,7 +78,10 @@ async function showLostWrites(
     },
     lists.length > 0
       ? paragraphs.map((lines) => lines.join('\n')).join('\n\n')
-      : `${SIGNS.ok} ${name}: no lost writes were found`,
+      : [
+          `${name}: the servers know of no lost writes.`,
+          'They cannot know what a master alone had when it crashed or restarted; “diff” with a backup may show that.',
+        ],
   );
 }
 
@@ -105,6 +101,9 @@ function listLines({ what, details, writes }: LostWrites): string[] {
     ...sentenceLines(say(what), `${writes?.length === 0 ? SIGNS.ok : SIGNS.warning} `),
     ...details.flatMap((detail) => sentenceLines(say(detail), '  ')),
     ...(rows.length > 0 ? ['', ...table(head.map(say), rows)] : []),
+    ...(writes?.slice(0, SHOWN_WRITES).some(({ database }) => database === undefined)
+      ? ['? means that the backlog does not name the database.']
+      : []),
     ...(hidden > 0 ? [`… and ${formatCount(hidden)} more; --json lists all.`] : []),
   ];
 }

@@ -1,12 +1,13 @@
 /** Asks the servers which writes they have discarded. That needs no memory, so every process finds the same. */
 
 import type { Backup } from '../model/backup';
-import { hasRunNoWrite } from '../model/copies/running-copy';
+import { hasReceivedNoKey, hasRunNoWrite } from '../model/copies/running-copy';
 import { debugOf } from '../model/failure';
 import { writesInRange } from '../model/losses/background-traffic';
 import type { DataLoss } from '../model/losses/data-loss';
 import { type DiscardedRange, findDiscardedRanges, wasLinkAlive } from '../model/losses/discarded-ranges';
-import { lossesAfterRestart } from '../model/losses/restarted-masters';
+import { lossesAfterRestart, type Rollback, rollbacksIn } from '../model/losses/restarted-masters';
+import { lossesToUnrelatedMasters } from '../model/losses/unrelated-masters';
 import { type Info, parseInfo } from '../model/parse/info';
 import { fieldsOf } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
@@ -42,6 +43,7 @@ export async function findLosses(
   const logs = await readReplicationLogs(source, topology);
   const ranges = findDiscardedRanges(topology, logs, backups);
   const requests = ranges.length > 0 ? await requestedFailovers(source, topology) : [];
+  const ourTime = (loggedAt: number): number => Math.min(source.now(), loggedAt + clockOffset(topology));
   const losses: DataLoss[] = [];
   const harmlessStreams = new Set<string>();
   for (const range of ranges) {
@@ -53,10 +55,7 @@ export async function findLosses(
       continue;
     }
     const { node, heir, backup, promotion } = range;
-    const at =
-      range.at === undefined
-        ? (backup?.at ?? source.now())
-        : Math.min(source.now(), range.at + clockOffset(topology));
+    const at = range.at === undefined ? (backup?.at ?? source.now()) : ourTime(range.at);
     const promotedAt = promotion?.at ?? Number.NaN;
     const wasRequested = requests.some((one) => one <= promotedAt && promotedAt - one <= REQUEST_WINDOW_MS);
     const hasOverflowed = !('listedAfter' in amount) && backup?.ownWrites?.overflowedBacklog !== undefined;
@@ -68,11 +67,34 @@ export async function findLosses(
     );
   }
   const explained = ranges.map(({ end }) => end.replicationId);
-  return {
-    losses: [...losses, ...lossesAfterRestart(topology, logs, explained, source.now())],
-    harmlessStreams,
-  };
+  const inPartition = lossesAfterRestart(topology, logs, explained, source.now());
+  const unrelated = lossesToUnrelatedMasters(topology, logs, backups, explained, ourTime).filter(
+    ({ node }) => !inPartition.some((one) => one.node === node),
+  );
+  for (const rollback of rollbacksIn(logs))
+    if (!explained.includes(rollback.loss.stream) && (await mayHaveHadWrites(source, topology, rollback)))
+      losses.push({ ...rollback.loss, at: ourTime(rollback.loss.at) });
+  return { losses: [...losses, ...inPartition, ...unrelated], harmlessStreams };
 }
+
+/** False if the replica shows that it had nothing which the restarted master lacks. */
+async function mayHaveHadWrites(
+  source: LossSource,
+  topology: TopologySnapshot,
+  { loss, replica, linkedAt, hadLoadedKeys, bytes }: Rollback,
+): Promise<boolean> {
+  const node = topology.nodes.find(({ id }) => id === replica);
+  const { info, pingSeconds = DEFAULT_PING_SECONDS } = (node && (await askServer(source, node))) ?? {};
+  const sameRunInfo = startTimeOf(info) <= linkedAt + 1000 ? info : undefined;
+  if (loss.kind === 'restartedEmpty') return hadLoadedKeys || !(sameRunInfo && hasReceivedNoKey(sameRunInfo));
+  if (sameRunInfo && hasRunNoWrite(sameRunInfo)) return false;
+  const facts = { seconds: (loss.at - linkedAt) / 1000, wasLinkAlive: true, pingSeconds, info: undefined };
+  return bytes === undefined || writesInRange(topology, { ...facts, bytes }) !== 'none';
+}
+
+/** By the server's clock. It may be a second late, because the uptime is rounded down. */
+const startTimeOf = (info: Info | undefined): number =>
+  Number(info?.get('server_time_usec')) / 1000 - Number(info?.get('uptime_in_seconds')) * 1000;
 
 type Amount = Pick<Extract<DataLoss, { kind: 'discarded' }>, 'writes' | 'bytes' | 'listedAfter'>;
 
@@ -90,13 +112,11 @@ async function judgeBySize(
 ): Promise<Amount | undefined> {
   const { after, end, promotion } = range;
   const master = topology.nodes.find(({ id }) => id === range.node);
-  const { info, pingSeconds = DEFAULT_PING_SECONDS } = (master && (await askMaster(source, master))) ?? {};
+  const { info, pingSeconds = DEFAULT_PING_SECONDS } = (master && (await askServer(source, master))) ?? {};
   const endedAt = range.at ?? (range.backup?.at ?? source.now()) - clockOffset(topology);
   const beganAt = promotion?.linkLostAt ?? endedAt - ASSUMED_SPLIT_SECONDS * 1000;
-  const startedAt =
-    Number(info?.get('server_time_usec')) / 1000 - Number(info?.get('uptime_in_seconds')) * 1000;
-  // A server that has restarted since knows nothing of that time. Its uptime is rounded down to seconds.
-  const sameRunInfo = startedAt <= Math.min(beganAt + 1000, endedAt) ? info : undefined;
+  // A server that has restarted since knows nothing of that time.
+  const sameRunInfo = startTimeOf(info) <= Math.min(beganAt + 1000, endedAt) ? info : undefined;
   if (sameRunInfo && hasRunNoWrite(sameRunInfo)) return undefined;
   const bytes = end.offset - after;
   const seconds = Math.max(0, endedAt - beganAt) / 1000;
@@ -104,7 +124,7 @@ async function judgeBySize(
   return verdict === 'none' ? undefined : { writes: { least: verdict === 'certain' ? 1 : 0 }, bytes };
 }
 
-async function askMaster(
+async function askServer(
   source: LossSource,
   node: NodeSnapshot,
 ): Promise<{ info: Info; pingSeconds: number | undefined } | undefined> {

@@ -11,13 +11,17 @@ function wordsFor(loss: DataLoss, shape: Shape): [what: Text, ...details: Text[]
   const name = nameOf(loss.node);
   if (loss.kind === 'restartedEmpty')
     return [
-      eventWords(loss.isEverywhere ? 'allEmptied' : 'emptied', name, formatCount(loss.keys)),
+      loss.keys === undefined
+        ? eventWords('emptiedUncounted', name)
+        : eventWords(loss.isEverywhere ? 'allEmptied' : 'emptied', name, formatCount(loss.keys)),
       eventWords('causeEmpty', name),
       eventWords('limitPersistence'),
     ];
   if (loss.kind === 'restartedStale')
     return [
-      eventWords('lostAtRestart', name, describeWrites(loss.writes)),
+      isCertain(loss)
+        ? eventWords('lostAtRestart', name, describeWrites(loss.writes))
+        : eventWords('mayBeLostAtRestart', name),
       eventWords('causeStale', name),
       eventWords('limitPersistence'),
     ];

@@ -1,4 +1,4 @@
-import { type DataLoss, isCertain, knowledgeOf, mergeLosses } from '../model/losses/data-loss';
+import { backupOf, type DataLoss, isCertain, knowledgeOf, mergeLosses } from '../model/losses/data-loss';
 import { contradictsDrill } from '../model/losses/drill-agreement';
 import type { TopologySnapshot } from '../model/snapshot';
 import { replicationOf } from '../model/topology';
@@ -124,7 +124,13 @@ export class LossRecorder {
       !lostData && nodes.includes(loss.node) && Math.abs(at - loss.at) <= SAME_LOSS_MS;
     // The logs reach further back than the activity, which has dropped such a loss.
     const isTooOld = losses.length >= MAX_LOSSES && losses.every(({ at }) => at > loss.at);
-    if (losses.some(isFromEarlierRelease) || isTooOld) return;
+    // A master that restarts gets a new stream, so its backup can lead to a loss that is known by the earlier one.
+    const hasSameBackup = ({ lostData }: TimelineEntry): boolean =>
+      lostData !== undefined &&
+      backupOf(loss) !== undefined &&
+      backupOf(lostData) === backupOf(loss) &&
+      knowledgeOf(lostData) >= knowledgeOf(merged);
+    if (losses.some(isFromEarlierRelease) || losses.some(hasSameBackup) || isTooOld) return;
     this.timelines.join(id, [entryAlone(lossEntry(merged, shape, entry?.loss === 'seen'))]);
   }
 }

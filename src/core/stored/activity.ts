@@ -135,7 +135,7 @@ const LOSS_KINDS: Readonly<Record<DataLoss['kind'], Guard>> = {
   discarded: objectWith({ ...TAKEOVER, listedAfter: optional(isNumber) }),
   crashed: objectWith(TAKEOVER),
   restartedStale: objectWith({ writes: isWriteCount }),
-  restartedEmpty: objectWith({ keys: isCount }),
+  restartedEmpty: objectWith({ keys: optional(isCount) }),
 };
 
 const hasLossFields = objectWith<DataLoss>({

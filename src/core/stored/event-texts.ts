@@ -145,6 +145,8 @@ const EVENT_TEXTS = {
   lostInCrash: text('{2} took over without {1} that {0} had acknowledged'),
   mayBeLostInCrash: text('{0} failed while clients wrote; whether its last writes reached {1} is unknown'),
   lostAtRestart: text('{0} restarted without {1} that it had acknowledged'),
+  mayBeLostAtRestart: text('{0} may have restarted without writes that it had acknowledged'),
+  emptiedUncounted: text('{0} restarted empty, and its replicas discarded any keys that they had'),
   allEmptied: text('All nodes went from {1} keys to 0, because {0} restarted empty'),
   emptied: text('{0} went from {1} keys to 0, because it restarted empty'),
   causeTwoMasters: text(
@@ -170,7 +172,7 @@ const EVENT_TEXTS = {
     'A master that is cut off from the majority refuses writes after cluster-node-timeout.',
   ),
   limitPause: text(
-    'To shorten that time, set min-replicas-to-write to 1. To prevent the loss, use CLIENT PAUSE WRITE until the old master is a replica.',
+    'To shorten that time, set min-replicas-to-write to 1. To prevent the loss, fail over with Topology Lab, which stops writes first.',
   ),
   limitLag: text(
     'To limit such losses, set min-replicas-to-write to 1: min-replicas-max-lag then limits how far replicas may lag. WAIT tells a client whether they have its write.',

@@ -1,6 +1,7 @@
 /** Describes the data in a server's memory by its reply to INFO. */
 
 import { hasFunctionsOrIndexes, hasUnknownModule } from '../parse/beside-keys';
+import { commandCounts } from '../parse/client-list';
 import { countsFromStart, type Info, replicationFacts, serverFacts } from '../parse/info';
 import type { MasterFacts, ReplicaFacts, ServerFacts } from '../snapshot';
 import { type Bounds, type Copy, endOf, implicationsOf, type Position, UNKNOWN_COPY } from './copy';
@@ -98,6 +99,17 @@ const commandsRun = (info: Info): string[] =>
 /** Whether no client and no master has sent a write since the server started. */
 export const hasRunNoWrite = (info: Info): boolean =>
   countsFromStart(info) && commandsRun(info).every((name) => WRITES_NOTHING.has(name));
+
+/** Whether a replica was sent only keys that were deleted again, as when we check it. A DEL without effect is not sent. */
+export function hasReceivedNoKey(info: Info): boolean {
+  const calls = (command: string): number => commandCounts(info).get(command)?.done ?? 0;
+  const writes = commandsRun(info).filter((name) => !WRITES_NOTHING.has(name));
+  return (
+    countsFromStart(info) &&
+    writes.every((name) => name === 'set' || name === 'del') &&
+    calls('set') <= calls('del')
+  );
+}
 
 /**
  * The same for two replies of a server only if it has run no write in between. Unlike its count of changes, this outlasts a save.

@@ -24,7 +24,12 @@ export type DataLoss = {
       readonly wasSplit?: boolean | undefined;
     } & Takeover)
   | { readonly kind: 'restartedStale'; readonly writes: WriteCount }
-  | { readonly kind: 'restartedEmpty'; readonly keys: number; readonly isEverywhere: boolean }
+  | {
+      readonly kind: 'restartedEmpty';
+      /** Undefined if nobody had counted them, so there may have been none. */
+      readonly keys?: number | undefined;
+      readonly isEverywhere: boolean;
+    }
 );
 
 interface Takeover {
@@ -36,7 +41,8 @@ interface Takeover {
   readonly backup?: string | undefined;
 }
 
-export const isCertain = (loss: DataLoss): boolean => loss.kind === 'restartedEmpty' || loss.writes.least > 0;
+export const isCertain = (loss: DataLoss): boolean =>
+  loss.kind === 'restartedEmpty' ? loss.keys !== undefined : loss.writes.least > 0;
 
 export const backupOf = (loss: DataLoss): string | undefined => ('heir' in loss ? loss.backup : undefined);
 

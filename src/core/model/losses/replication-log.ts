@@ -21,12 +21,25 @@ export interface FailedResync {
   readonly position: Position;
   /** Whether the server had been the master of that stream until then. */
   readonly wasMaster: boolean;
+  /** The last time that it synchronized with the master at the same address; undefined if that is a new one. */
+  readonly linkedAt?: number | undefined;
+  /** Whether the last snapshot that it had loaded had keys. */
+  readonly hadLoadedKeys?: boolean;
+  /** Its promotion, if it has been no replica since. A restart does not end that. */
+  readonly promotion?: Promotion | undefined;
+}
+
+/** The start of a server that has been a master ever since. */
+export interface MasterStart {
+  readonly at: number;
+  readonly loaded: 'nothing' | 'snapshot' | 'appendOnlyFile';
 }
 
 /** Why a master did not grant it. */
-export type Refusal =
+export type Refusal = { readonly start: MasterStart | undefined } & (
   | { readonly kind: 'tooFar'; readonly askedOffset: number; readonly lastOffset: number }
-  | { readonly kind: 'otherId'; readonly askedId: string; readonly ownId: string };
+  | { readonly kind: 'otherId'; readonly askedId: string; readonly ownId: string }
+);
 
 export interface ReplicationLog {
   readonly promotions: readonly Promotion[];
@@ -34,6 +47,10 @@ export interface ReplicationLog {
   readonly refusals: readonly Refusal[];
   /** When it noticed that the link to a replica was gone. */
   readonly replicaLostTimes: readonly number[];
+  /** When it synchronized as a replica. */
+  readonly linkTimes: readonly number[];
+  /** The time of its first line. It tells nothing of what happened before. */
+  readonly beginsAt: number;
 }
 
 /** By node id. */
@@ -54,6 +71,8 @@ const LINES = {
   tooFar: /Requested offset for second ID was (\d+), but I can reply up to (\d+)/,
   otherId: /Replication ID mismatch \(Replica asked for '(\w{40})', my replication IDs are '(\w{40})'/,
   started: /is starting oO0/,
+  appendOnlyFileLoaded: /^DB loaded from append only file/,
+  keysLoaded: /^Done loading RDB, keys loaded: (\d+)/,
 } as const;
 
 /** Finds the lines that matter among thousands, before they are parsed. */
@@ -68,7 +87,12 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
   const failedResyncs: FailedResync[] = [];
   const refusals: Refusal[] = [];
   const replicaLostTimes: number[] = [];
+  const linkTimes: number[] = [];
   let master: Promotion['master'];
+  let linkedAt: number | undefined;
+  let hadLoadedKeys = false;
+  let promotion: Promotion | undefined;
+  let start: MasterStart | undefined;
   let linkLostAt: number | undefined;
   let isElected = false;
   let wasMaster = false;
@@ -78,26 +102,43 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
     const [parentId, until, newId] = fields(LINES.promoted) ?? [];
     if (parentId && newId) {
       const parent = { replicationId: parentId, offset: Number(until) - 1 };
-      promotions.push({
+      promotion = {
         replicationId: newId,
         parent,
         at,
         linkLostAt: linkLostAt ?? at,
         master,
         isClusterFailover: isElected,
-      });
+      };
+      promotions.push(promotion);
     }
     const [requestedId, from] = fields(LINES.requested) ?? [];
-    if (requestedId)
-      request = { at, position: { replicationId: requestedId, offset: Number(from) - 1 }, wasMaster };
+    if (requestedId) {
+      const position = { replicationId: requestedId, offset: Number(from) - 1 };
+      request = { at, position, wasMaster, linkedAt, hadLoadedKeys, promotion };
+    }
     if (request && LINES.fullResync.test(message)) failedResyncs.push(request);
     const [asked, last] = fields(LINES.tooFar) ?? [];
     if (asked)
-      refusals.push({ kind: 'tooFar', askedOffset: Number(asked) - 1, lastOffset: Number(last) - 1 });
+      refusals.push({ kind: 'tooFar', askedOffset: Number(asked) - 1, lastOffset: Number(last) - 1, start });
     const [askedId, ownId] = fields(LINES.otherId) ?? [];
-    if (askedId && ownId) refusals.push({ kind: 'otherId', askedId, ownId });
+    if (askedId && ownId) refusals.push({ kind: 'otherId', askedId, ownId, start });
     const [host, port] = fields(LINES.connecting) ?? [];
-    if (host) master = [host, Number(port)];
+    if (host) {
+      if (host !== master?.[0] || Number(port) !== master[1]) linkedAt = undefined;
+      master = [host, Number(port)];
+      start = undefined;
+    }
+    if (LINES.started.test(message)) start = { at, loaded: 'nothing' };
+    const [keys] = fields(LINES.keysLoaded) ?? [];
+    if (keys) hadLoadedKeys = keys !== '0';
+    if (start && keys && hadLoadedKeys) start = { ...start, loaded: 'snapshot' };
+    if (start && LINES.appendOnlyFileLoaded.test(message)) start = { ...start, loaded: 'appendOnlyFile' };
+    if (LINES.linked.test(message)) {
+      linkTimes.push(at);
+      linkedAt = at;
+      promotion = undefined;
+    }
     if (LINES.linkLost.test(message)) linkLostAt ??= at;
     if (LINES.replicaLost.test(message)) replicaLostTimes.push(at);
     isElected ||= LINES.elected.test(message);
@@ -110,7 +151,8 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
       request = undefined;
     }
   }
-  return { promotions, failedResyncs, refusals, replicaLostTimes };
+  const beginsAt = entries[0]?.at ?? Number.POSITIVE_INFINITY;
+  return { promotions, failedResyncs, refusals, replicaLostTimes, linkTimes, beginsAt };
 }
 
 /** The forks in the logs, and those in INFO of which the logs say nothing. */

@@ -29,3 +29,42 @@ export function lossesAfterRestart(
       : [];
   });
 }
+
+/** A master has restarted with less than a replica had, which has then copied it. Times are the server's. */
+export interface Rollback {
+  readonly loss: Extract<DataLoss, { kind: 'restartedEmpty' | 'restartedStale' }>;
+  readonly replica: string;
+  /** When that replica had last synchronized before. */
+  readonly linkedAt: number;
+  readonly hadLoadedKeys: boolean;
+  /** How much more of the stream it had than the snapshot, if that is known. */
+  readonly bytes: number | undefined;
+}
+
+/** One for each replica. A master that loads an append-only file refuses its replicas too, but has all of its data. */
+export function rollbacksIn(logs: ReplicationLogs): Rollback[] {
+  const refusals = [...logs].flatMap(([node, log]) => log.refusals.map((one) => ({ ...one, node })));
+  return [...logs].flatMap(([replica, { failedResyncs }]) =>
+    failedResyncs.flatMap(({ at, position, wasMaster, linkedAt, hadLoadedKeys = false }): Rollback[] => {
+      if (wasMaster || linkedAt === undefined) return [];
+      const refusal = refusals.find(
+        ({ start, ...one }) =>
+          start &&
+          start.at > linkedAt &&
+          start.at <= at &&
+          start.loaded !== 'appendOnlyFile' &&
+          (one.kind === 'tooFar'
+            ? one.askedOffset === position.offset
+            : one.askedId === position.replicationId),
+      );
+      if (!refusal) return [];
+      const lost = { node: refusal.node, stream: position.replicationId, at };
+      const loss: Rollback['loss'] =
+        refusal.start?.loaded === 'nothing'
+          ? { kind: 'restartedEmpty', ...lost, isEverywhere: false }
+          : { kind: 'restartedStale', ...lost, writes: { least: 0 } };
+      const bytes = refusal.kind === 'tooFar' ? refusal.askedOffset - refusal.lastOffset : undefined;
+      return [{ loss, replica, linkedAt, hadLoadedKeys, bytes }];
+    }),
+  );
+}

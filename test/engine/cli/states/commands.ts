@@ -295,7 +295,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       effect: () => mustRun('verify', subject.name),
     }),
   },
-  'lost-writes': printing(() => /no lost writes were found|has no write that/, 'lost-writes'),
+  'lost-writes': printing(() => /the servers know of no lost writes|has no write that/, 'lost-writes'),
   failover: {
     changes: 'nodes',
     use: (subject) => ({

@@ -19,6 +19,8 @@ function lossesWith(change: Partial<FailedResync>, explained: string[] = []) {
     promotions: [],
     refusals: [],
     replicaLostTimes: [],
+    linkTimes: [],
+    beginsAt: 0,
     failedResyncs: [{ ...RESYNC, ...change }],
   };
   return lossesAfterRestart(demoted, new Map([['t/n1', log]]), explained, 3000);

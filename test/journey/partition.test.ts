@@ -66,6 +66,8 @@ journey(
     expect(await list.locator('pre').textContent()).toMatch(
       new RegExp(`1 +SET +order:0\\n.*${lost} +SET +typed`, 's'),
     );
+    // The preview has its text before it is shown.
+    await list.locator('h1').click();
     await picture('6-lost-writes');
     await workbench.runCommand('View: Close Editor');
 

@@ -1,7 +1,7 @@
 import { backupOf, type DataLoss, isCertain, knowledgeOf, mergeLosses } from '../model/losses/data-loss';
 import { contradictsDrill } from '../model/losses/drill-agreement';
 import type { TopologySnapshot } from '../model/snapshot';
-import { replicationOf } from '../model/topology';
+import { observedRole, replicationOf } from '../model/topology';
 import type { Store } from '../monitor/store';
 import { entryAlone } from '../stored/activity';
 import type { TimelineEntry } from './entry';
@@ -76,6 +76,8 @@ export class LossRecorder {
     this.enterAll();
     // An operation passes through states that look like a loss, and may yet make a backup.
     if (topology.activities?.some(({ endedAt }) => endedAt === undefined)) return;
+    // Polling reports the count of a demoted master as soon as that has its copy.
+    if (topology.nodes.some((node) => node.soleWrites && observedRole(node) === 'replica')) return;
     const streams = streamsOf(topology);
     if (streams === this.#searchedStreams) return;
     this.#searchedStreams = streams;
@@ -84,15 +86,21 @@ export class LossRecorder {
 
   /** Polling knows counts that the servers have forgotten, but where it is in doubt, the servers decide. */
   addPolled(loss: DataLoss): void {
+    // Otherwise, the search would first enter it without its count.
+    if (isCertain(loss)) this.#remember(loss);
     this.#search = this.search().then((harmlessStreams) => {
       if (isCertain(loss) || !harmlessStreams.has(loss.stream)) this.add(loss);
     });
   }
 
   add(loss: DataLoss): void {
+    this.#remember(loss);
+    this.enterAll();
+  }
+
+  #remember(loss: DataLoss): void {
     const known = this.#losses.get(loss.stream);
     this.#losses.set(loss.stream, known ? mergeLosses(known, loss) : loss);
-    this.enterAll();
   }
 
   /** Enters what the activity lacks. While a drill runs, losses wait for its report. */

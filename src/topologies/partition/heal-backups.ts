@@ -1,5 +1,6 @@
 import type { Engine } from '../../core/docker/engine';
 import { listBackups } from '../../core/docker/volumes/volumes';
+import { isLoadingData } from '../../core/model/answers/node-answers';
 import type { Backup } from '../../core/model/backup';
 import { Failure, NOTHING_CHANGED } from '../../core/model/failure';
 import type { DataLoss } from '../../core/model/losses/data-loss';
@@ -42,6 +43,8 @@ export class HealBackups {
   /** By node id, the replication ids of the masters that have no writes of their own. */
   readonly #idleStreams = new Map<string, string>();
   readonly #compared: string[] = [];
+  /** By node id, the id of the master that replaces it. */
+  readonly #winners = new Map<string, string>();
 
   /** @param since when the partition began, in ms since 1970 */
   constructor(
@@ -66,7 +69,8 @@ export class HealBackups {
   lossesIn(topology: TopologySnapshot): DataLoss[] {
     const at = this.task.monitor.now();
     return topology.nodes.flatMap((node): DataLoss[] => {
-      const heir = masterOf(node, topology)?.id;
+      // While it loads its copy, a node does not tell whose replica it is.
+      const heir = isLoadingData(node) ? this.#winners.get(node.id) : masterOf(node, topology)?.id;
       if (!heir) return [];
       const loss = { kind: 'discarded', node: node.id, heir, at } as const;
       const idle = this.#idleStreams.get(node.id);
@@ -88,6 +92,7 @@ export class HealBackups {
     winner: NodeSnapshot | undefined,
   ): Promise<void> {
     const { monitor, operation } = this.task;
+    if (winner) this.#winners.set(node.id, winner.id);
     if (this.#made.has(node.id) || this.#failures.has(node.id)) return;
     try {
       const task = { monitor, topology, operation };

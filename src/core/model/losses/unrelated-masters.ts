@@ -22,14 +22,17 @@ export function lossesToUnrelatedMasters(
 ): DataLoss[] {
   const forks = knownForks(topology, logs);
   const unknown = { kind: 'discarded', writes: { least: 0 } } as const;
-  // Only a master whose data no other node is known to have is backed up with its position.
+  const hasDiscarded = (node: string, stream: string): boolean =>
+    logs.get(node)?.failedResyncs.some(({ position }) => position.replicationId === stream) === true;
+  // A paused master is backed up with its position.
   const backedUp = backups.flatMap(({ ownWrites, shards, name, at, topology: { id } }) => {
     const node = dataNodes(topology).find((one) => one.name === shards[0]?.node);
     const heir = node && observedRole(node) === 'replica' ? masterOf(node, topology) : undefined;
     const position = heir && positionOf(heir);
-    if (id !== topology.id || !ownWrites || ownWrites.after.length > 0 || !node || !position) return [];
+    if (id !== topology.id || !ownWrites || !node || !position) return [];
     const { end } = ownWrites;
-    if (lastSharedOffset(end, position, forks) !== undefined) return [];
+    const isUnrelated = lastSharedOffset(end, position, forks) === undefined;
+    if (!isUnrelated || !hasDiscarded(node.id, end.replicationId)) return [];
     return [{ ...unknown, node: node.id, heir: heir.id, stream: end.replicationId, at, backup: name }];
   });
   // In a cluster, a master that has handed over its slots copies the master of another shard.

@@ -182,7 +182,7 @@ onServers('redis:8.8', (image) => {
     const [sentinel = master] = sentinelNodes(lab.get(id));
     await lab.run(sentinel, 'SENTINEL', 'FAILOVER', lab.get(id).name);
     const entry = await report();
-    expect(explanation(entry)).toMatch(/^SENTINEL FAILOVER.*CLIENT PAUSE/);
+    expect(explanation(entry)).toMatch(/^SENTINEL FAILOVER.*fail over with Topology Lab/);
     expectFigure(entry, await ledger.lostOn(await heir()));
   });
 

@@ -1,4 +1,5 @@
 // @module-tag docker
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { afterAll, expect, test } from 'vitest';
 import { writePartitionCopy } from '../../../../src/core/docker/records/partition-copy';
@@ -81,6 +82,27 @@ testRows<[Shape, 'containers' | 'host', 'kill' | 'rm']>([
   },
   120_000,
 );
+
+test('heal names the loss of an old master that is still loading its copy', async () => {
+  const t = await lab.up('cluster', 'redis:7.0', { replicas: 1, nodeTimeoutMs: 20_000 });
+  const first = connect(headOf(t));
+  for (let i = 0; i < 60; i++) await first.set(`{${KEY}}${i}`, randomBytes(2048));
+  await first.wait(1, 10_000);
+  await first.call(
+    'CONFIG',
+    'SET',
+    'key-load-delay',
+    '200000',
+    'loading-process-events-interval-bytes',
+    '1024',
+  );
+  const { old, heir } = await splitBrain(t);
+  await docker('kill', ...containers(heir));
+  const { backups, losses } = await lab.heal(t.id);
+  expect(losses.map(({ lostData }) => lostData)).toMatchObject([
+    { node: old.id, backup: backups[0]?.backup },
+  ]);
+}, 120_000);
 
 test('heal asks the killed sentinels which master they have elected, before it chooses one', async () => {
   const t = await lab.up('sentinel', 'redis:7.0', { replicas: 1, sentinels: 1, quorum: 1 });

@@ -332,6 +332,12 @@ export function promotedIn(
   return chosen && nodeAt(topology, chosen.ip, chosen.port);
 }
 
+/** Where a sentinel sends clients. The leader of a failover names the promoted replica before it lists that as the master. */
+export const masterNamedIn = (view: SentinelView, topology: TopologySnapshot): NodeSnapshot | undefined =>
+  view.failoverState === 'reconf_slaves'
+    ? promotedIn(view, topology)
+    : nodeAt(topology, view.masterIp, view.masterPort);
+
 /** The nodes that are meant to be sentinels, whether they respond or not. */
 export const sentinelNodes = ({ nodes }: TopologySnapshot): NodeSnapshot[] =>
   nodes.filter(({ intended }) => intended === 'sentinel');

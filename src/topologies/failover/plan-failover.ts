@@ -14,10 +14,12 @@ import { formatBytes } from '../../core/model/format';
 import { monitoredName, sentinelViews } from '../../core/model/health/node-health';
 import { fullSyncOf } from '../../core/model/health/replica-progress';
 import { namesOf } from '../../core/model/node-names';
+import { isPresent } from '../../core/model/node-presence';
 import { isMajority, majorityOf } from '../../core/model/sizes';
 import type { NodeSnapshot, SentinelView, TopologySnapshot } from '../../core/model/snapshot';
 import { type Text, text } from '../../core/model/text';
 import {
+  chosenIn,
   isLocked,
   keysOf,
   lagBytes,
@@ -25,6 +27,7 @@ import {
   nodeAt,
   observedRole,
   offsetOf,
+  promotedIn,
   type Shard,
   sentinelNodes,
   topologyStructure,
@@ -212,8 +215,17 @@ function methodFor(snapshot: TopologySnapshot): SwitchPlan['method'] {
 export function failingOver(snapshot: TopologySnapshot): string | undefined {
   return sentinelViews(snapshot).find(
     ({ view }) =>
-      (view.failoverState || view.flags.includes('failover_in_progress')) && !isFutile(view, snapshot),
+      (view.failoverState || view.flags.includes('failover_in_progress')) &&
+      !isFutile(view, snapshot) &&
+      !awaitsPromotedNode(view, snapshot),
   )?.node;
+}
+
+/** A sentinel neither ends nor abandons a failover while the node that it has promoted is down (sentinel.c, sentinelFailoverDetectEnd). */
+function awaitsPromotedNode(view: SentinelView, snapshot: TopologySnapshot): boolean {
+  if (view.failoverState !== 'reconf_slaves') return false;
+  const promoted = promotedIn(view, snapshot);
+  return promoted?.container ? !isPresent(promoted) : chosenIn(view)?.flags.includes('s_down') === true;
 }
 
 /** A sentinel that has only ever seen a replica knows nobody to promote, yet goes on holding elections. */

@@ -10,9 +10,9 @@ import type { ClusterPeer, NodeSnapshot, SentinelView, TopologySnapshot } from '
 import {
   dataNodes,
   isAt,
+  masterNamedIn,
   masterOf,
   mastersOf,
-  nodeAt,
   observedRole,
   promotedIn,
   rootMaster,
@@ -97,12 +97,6 @@ export function winnerFor(node: NodeSnapshot, topology: TopologySnapshot): NodeS
   const [view] = topology.nodes.flatMap(viewsOf).sort((a, b) => b.configEpoch - a.configEpoch);
   return view && masterNamedIn(view, topology);
 }
-
-/** The leader has the new epoch from this step on, but lists the old address until its last one. */
-const masterNamedIn = (view: SentinelView, topology: TopologySnapshot): NodeSnapshot | undefined =>
-  view.failoverState === 'reconf_slaves'
-    ? promotedIn(view, topology)
-    : nodeAt(topology, view.masterIp, view.masterPort);
 
 /** A running master speaks for itself. What a stopped one has claimed, the others remember. */
 function ownerOf(slots: readonly SlotRange[], topology: TopologySnapshot): NodeSnapshot | undefined {

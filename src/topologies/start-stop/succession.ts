@@ -5,7 +5,7 @@ import { sentinelViews } from '../../core/model/health/node-health';
 import { HELD, type Hold } from '../../core/model/observed/hold';
 import { chosenByMost } from '../../core/model/sizes';
 import type { NodeSnapshot, TopologySnapshot } from '../../core/model/snapshot';
-import { nodeAt } from '../../core/model/topology';
+import { masterNamedIn, nodeAt } from '../../core/model/topology';
 import { failingOver, shardFor } from '../failover/plan-failover';
 
 /** The master of a node's shard, if it responds and nobody is about to replace it. */
@@ -56,6 +56,5 @@ export function isInEffect({ setting, masterName }: Hold, node: NodeSnapshot): b
 
 /** The node that most responding sentinels take for the master, whether it responds or not. */
 export function namedBySentinels(topology: TopologySnapshot): NodeSnapshot | undefined {
-  const named = sentinelViews(topology).map(({ view }) => nodeAt(topology, view.masterIp, view.masterPort));
-  return chosenByMost(named);
+  return chosenByMost(sentinelViews(topology).map(({ view }) => masterNamedIn(view, topology)));
 }

@@ -7,7 +7,13 @@ import { existing } from '../../../../src/core/model/failure';
 import type { NodeSnapshot, TopologySnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape } from '../../../../src/core/model/spec';
 import { render } from '../../../../src/core/model/text';
-import { containerOf, observedRole, sentinelNodes, viewsOf } from '../../../../src/core/model/topology';
+import {
+  containerOf,
+  observedRole,
+  sentinelNodes,
+  sentinelsMaster,
+  viewsOf,
+} from '../../../../src/core/model/topology';
 import { cli, succeed } from '../../../fixtures/command-line';
 import { expireWork } from '../../../fixtures/expire-work';
 import { headOf, replicasOf } from '../../../fixtures/shards';
@@ -81,6 +87,36 @@ testRows<[Shape, 'containers' | 'host', 'kill' | 'rm']>([
     expect((await lab.leftovers(t.id)).join()).not.toMatch(/partition|take-down/);
   },
   120_000,
+);
+
+testRows<['aof' | 'none']>([['aof'], forRelease(['none'])])(
+  'heal ends a failover whose promoted replica was killed before the other replica had followed it (persistence: %s)',
+  async (persistence) => {
+    const t = await lab.up('sentinel', 'redis:7.0', { replicas: 2, sentinels: 1, quorum: 1, persistence });
+    const [old, [heir, other]] = [headOf(t), replicasOf(t)];
+    const sentinel = connect(existing(sentinelNodes(t)[0]));
+    const replicas = () => sentinel.call('SENTINEL', 'REPLICAS', t.name).then(String);
+    await sentinel.call('SENTINEL', 'SET', t.name, 'failover-timeout', '60000');
+    await connect(old).pipeline().set('before', 1).wait(2, 10_000).exec();
+    // With a wrong password, this replica keeps the sentinel in the last state of its failover.
+    await connect(existing(other)).call('CONFIG', 'SET', 'replica-priority', '0', 'masterauth', 'wrong');
+    await lab.partition(t.id, old);
+    await connect(old).set(KEY, 7);
+    await expect.poll(replicas, { timeout: 30_000 }).toContain('reconf_inprog');
+    await docker('kill', ...containers(existing(heir)));
+    await expect.poll(replicas, { timeout: 30_000 }).toMatch(/s_down,slave,(disconnected,)?promoted/);
+    await connect(existing(other)).call('CONFIG', 'SET', 'replica-priority', '100', 'masterauth', '');
+
+    const { started, backups } = await lab.heal(t.id);
+    expect(started).toEqual([heir?.name]);
+    const master = connect(existing(sentinelsMaster(await lab.monitor.query(t.id))));
+    expect(await master.incr('before')).toBe(2);
+    expect(await master.wait(2, 30_000)).toBe(2);
+    const backup = backups.find(({ node }) => node === old.name)?.backup;
+    expect(Number(await master.get(KEY)) || (await lab.savedValue(backup, t))).toBe(7);
+    expect(String(await sentinel.call('SENTINEL', 'MASTER', t.name))).not.toContain('failover-state');
+  },
+  180_000,
 );
 
 test('heal names the loss of an old master that is still loading its copy', async () => {

@@ -33,8 +33,9 @@ export const PAGE_BYTES = 2 ** 19;
 export const HYPERLOGLOG_HEADER = 16;
 
 /**
- * Lua that defines `digestOf(key, state)`. That returns the key's line, or else false and the state with which to go on,
- * once the variable `read` has exceeded a page. ARGV[1] is the time up to which elements count as expired.
+ * Lua that defines `digestOf(key, state, content)`. That returns the key's line, or else false and the state with which to go on,
+ * once the variable `read` has exceeded a page. `content` is the value of a string that has been read already. ARGV[1] is the time up
+ * to which elements count as expired.
  *
  * The digest of a value is the sum of those of its pages. Hashes and sets have no fixed order, so there it is the sum over
  * their elements. All other pages begin at the same elements on every server, because their size follows from the data.
@@ -121,9 +122,9 @@ local function expiryOf(key)
   local now = exact and {0, 0} or call('TIME')
   return format('%.0f', math.min(now[1] * 1000 + math.floor(now[2] / 1000) + value, ${LATEST_EXPIRY}))
 end
-local function digestOf(key, state)
-  local kind = try('TYPE', key).ok or 'refused'
-  local start = kind == 'string' and not state and call('GETRANGE', key, '0', '${PAGE_BYTES - 1}')
+local function digestOf(key, state, content)
+  local kind = content and 'string' or try('TYPE', key).ok or 'refused'
+  local start = content or kind == 'string' and not state and call('GETRANGE', key, '0', '${PAGE_BYTES - 1}')
   local value
   if start and byte(start) == 72 and sub(start, 1, 4) == 'HYLL' and #start < ${PAGE_BYTES} then
     kind, value = 'hyperloglog', (start:byte(5) == 0 and '' or '?') .. sha(sub(start, ${HYPERLOGLOG_HEADER + 1}))
@@ -149,19 +150,24 @@ local function digestOf(key, state)
   return (kind == 'none' or kind == 'refused') and kind .. '  0' or kind .. ' ' .. value .. ' ' .. expiryOf(key)
 end`;
 
+const MGET_KEYS = 100;
+
 /**
- * ARGV[2] is where the last call stopped in the first key, and ARGV[3] has the keys. Returns a line for each key that it has
- * finished, and where it has stopped in the next one.
+ * ARGV[2] is where the last call stopped in the first key, ARGV[3] has the keys, and ARGV[4] is `mget` if strings are read that way.
+ * Returns a line for each key that it has finished, where it has stopped in the next one, and the number of lines.
  */
 const DIGESTS = `${DIGEST_FUNCTIONS}
 local lines, resumed = {}, ARGV[2] ~= '' and cmsgpack.unpack(ARGV[2])
-for i, key in ipairs(cmsgpack.unpack(ARGV[3])) do
-  local line, state = digestOf(key, resumed)
-  if not line then return {table.concat(lines, '\\n'), cmsgpack.pack(state)} end
+local keys, usesMget, strings = cmsgpack.unpack(ARGV[3]), ARGV[4] == 'mget' and not resumed, {}
+for i = 1, #keys do
+  local at = (i - 1) % ${MGET_KEYS} + 1
+  if usesMget and at == 1 then strings = call('MGET', unpack(keys, i, math.min(i + ${MGET_KEYS - 1}, #keys))) end
+  local line, state = digestOf(keys[i], resumed, strings[at])
+  if not line then return {table.concat(lines, '\\n'), cmsgpack.pack(state), #lines} end
   lines[i] = line
   if read > ${PAGE_BYTES} or resumed then break end
 end
-return {table.concat(lines, '\\n'), ''}`;
+return {table.concat(lines, '\\n'), '', #lines}`;
 
 /** One of two servers that are compared. */
 export interface Side extends ScriptServer {
@@ -190,36 +196,50 @@ export function parseDigest(line: DigestLine): KeyDigest {
   return { kind: line.slice(0, first), value, isOpaque: value.startsWith('?'), expires };
 }
 
-/** @throws Failure if the server rejects the script; Cancelled, NoRoute, NoReply */
-export async function digestLinesOf(
+interface LinesRequest extends Pick<DigestRequest, 'horizon' | 'signal'> {
+  /** Saves two commands for each string, but reads it whole. Only for small values, on a server that is no cluster node. */
+  readonly usesMget?: boolean;
+}
+
+const LINE_BREAK = Buffer.from('\n');
+
+/**
+ * The lines of all keys in one buffer, which V8 need not copy in each garbage collection while we wait for another server.
+ * @throws Failure if the server rejects the script; Cancelled, NoRoute, NoReply
+ */
+export async function digestBufferOf(
   server: Server,
   command: ScriptCommand,
   { db, keys }: KeyPage,
-  { horizon, signal }: Pick<DigestRequest, 'horizon' | 'signal'>,
-): Promise<DigestLine[]> {
-  let digests: DigestLine[] = [];
+  { horizon, signal, usesMget }: LinesRequest,
+): Promise<Buffer> {
+  const parts: Buffer[] = [];
   let stoppedAt: Buffer = Buffer.alloc(0);
-  while (digests.length < keys.length) {
+  for (let done = 0; done < keys.length;) {
     throwIfCancelled(signal);
-    const rest = packStrings(
-      keys.slice(digests.length, stoppedAt.length > 0 ? digests.length + 1 : undefined),
-    );
-    const [reply] = await runIn(server, db, [[command, DIGESTS, '0', String(horizon), stoppedAt, rest]]);
-    const [lines, state] = listOf(reply).filter(Buffer.isBuffer);
-    if (!lines || !state || lines.length + state.length === 0)
+    const rest = packStrings(keys.slice(done, stoppedAt.length > 0 ? done + 1 : undefined));
+    const script = [command, DIGESTS, '0', String(horizon), stoppedAt, rest, usesMget ? 'mget' : ''];
+    const [lines, state, count] = listOf((await runIn(server, db, [script]))[0]);
+    if (!Buffer.isBuffer(lines) || !Buffer.isBuffer(state) || lines.length + state.length === 0)
       throw new Error('the script returned no digest');
     stoppedAt = state;
-    if (lines.length > 0) digests = digests.concat(lines.toString('latin1').split('\n'));
+    if (lines.length > 0) parts.push(LINE_BREAK, lines);
+    done += Number(count);
   }
-  return digests;
+  return Buffer.concat(parts.slice(1));
 }
 
-/** @throws as {@link digestLinesOf} */
+export const digestLinesIn = (buffer: Buffer): DigestLine[] =>
+  buffer.length > 0 ? buffer.toString('latin1').split('\n') : [];
+
+/** @throws as {@link digestBufferOf} */
 export async function digestsOf(
   server: Server,
   command: ScriptCommand,
   request: DigestRequest,
 ): Promise<KeyDigest[]> {
   const keys = request.keys.map((key) => key.toString('latin1'));
-  return (await digestLinesOf(server, command, { db: request.db, keys }, request)).map(parseDigest);
+  return digestLinesIn(await digestBufferOf(server, command, { db: request.db, keys }, request)).map(
+    parseDigest,
+  );
 }

@@ -7,13 +7,14 @@ import { ServerError } from '../../../core/redis/reply';
 import { compareDigests, sideOf, timeOf, type Verdict } from '../../compare-data/compare-keys';
 import {
   type DigestLine,
+  digestBufferOf,
   digestLine,
-  digestLinesOf,
+  digestLinesIn,
   parseDigest,
   type Side,
 } from '../../compare-data/key-digests';
 import { type KeyPage, keyBuffer } from '../../compare-data/key-pages';
-import { runIn, type Server, tryIn } from '../../compare-data/keyspace';
+import { runIn, type Server, sum, tryIn } from '../../compare-data/keyspace';
 import { plainDigestsOf } from '../../compare-data/plain-digests';
 import type { Work } from '../../nodes/node-handle';
 import { settleAll } from '../../nodes/wait';
@@ -26,6 +27,11 @@ import { CurrentMasters, MastersChanged } from './current-masters';
 
 /** Fields that expire this soon are left out on both sides, so that they cannot expire between two reads. In ms. */
 const MARGIN_MS = 2000;
+
+/** Up to this much memory for each key on average, a backup's strings are read many at once. */
+const SMALL_KEY_BYTES = 1024;
+
+const NO_LINES = Buffer.alloc(0);
 
 /** Keeps a backup loaded while `act` runs. @throws Failure, Cancelled; what `act` throws */
 export async function withComparison<T>(
@@ -59,8 +65,10 @@ export async function askOwners<T>(
   ask: (owned: OwnedKeys) => Promise<readonly T[]>,
 ): Promise<T[]> {
   const { db, keys } = page;
-  const [master, another] = target.masters;
-  if (!another) return [...(await ask({ ...page, master }))];
+  const master = target.ownerOf(keys[0] ?? '');
+  // Unless slots have moved, a page of one shard's backup belongs to one master.
+  if (target.masters.length === 1 || keys.every((key) => target.ownerOf(key) === master))
+    return [...(await ask({ ...page, master }))];
   const answers = new Array<T>(page.keys.length);
   await settleAll(
     Array.from(
@@ -129,7 +137,7 @@ export class Comparison {
     const side = await this.sideOf(master);
     const request = { db: page.db, horizon: 0, signal: this.signal };
     const lines = side.command
-      ? await digestLinesOf(side, side.command, page, request)
+      ? digestLinesIn(await digestBufferOf(side, side.command, page, request))
       : (await plainDigestsOf(side, { ...request, keys: page.keys.map(keyBuffer) })).map(digestLine);
     await this.#assertServed(master, page, lines);
     return lines;
@@ -172,10 +180,17 @@ export class Comparison {
       return verdicts.map(withoutChanging);
     }
     const request = { horizon: (await this.#now([source, master])) + MARGIN_MS, signal: this.signal };
-    const [originals = [], copies = []] = await settleAll([
-      digestLinesOf(saved, saved.command, owned, request),
-      digestLinesOf(live, live.command, owned, request),
+    const usesMget = source.bytes <= SMALL_KEY_BYTES * sum(source.keys.values());
+    const [ofBackup = NO_LINES, ofMaster = NO_LINES] = await settleAll([
+      digestBufferOf(saved, saved.command, owned, { ...request, usesMget }),
+      digestBufferOf(live, live.command, owned, request),
     ]);
+    if (ofBackup.equals(ofMaster) && !ofMaster.includes('none ')) {
+      onPresent?.(keys.length);
+      return keys.map(() => 'same');
+    }
+    const originals = digestLinesIn(ofBackup);
+    const copies = digestLinesIn(ofMaster);
     await this.#assertServed(master, owned, copies);
     onPresent?.(copies.filter((line) => !line.startsWith('none ')).length);
     const now = await this.#now([source, master]);

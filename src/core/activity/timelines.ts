@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { nameBefore } from '../docker/containers/container-row';
 import { readLogTail } from '../docker/containers/logs';
 import type { Engine } from '../docker/engine';
 import type { EngineEvent } from '../docker/events';
@@ -14,13 +13,15 @@ import { getOrCreate } from '../model/util/collections';
 import { Emitter } from '../model/util/emitter';
 import type { TopologySource } from '../monitor/roles';
 import type { StoreChange } from '../monitor/store';
-import type { NodeConnection } from '../redis/connection';
 import { ChangeDetector } from './change-detector';
+import { ContainerNodes } from './container-nodes';
+import { Debouncer } from './debouncer';
 import type { TimelineChange, TimelineEntry } from './entry';
 import { UNDER_WAY } from './grouped-events';
 import type { KeptEntry } from './kept-entry';
 import { LogTimes } from './log-times';
 import type { LossRecorder } from './loss-recorder';
+import type { LossSource } from './loss-source';
 import type { SentinelSource, SentinelSubscriptions } from './sentinel-subscriptions';
 import { ServerClock } from './server-clock';
 import { KEPT_MS, MAX_ENTRIES, Timeline } from './timeline';
@@ -29,11 +30,13 @@ import { aboutContainer, engineTimelineEvent, isOver, type TimelineEvent } from 
 type Rules = typeof import('./timeline-rules');
 
 /** Where timelines get their data. */
-interface TimelineSource extends SentinelSource, Pick<TopologySource, 'onAttention' | 'askAll'> {
+interface TimelineSource
+  extends SentinelSource,
+    Pick<LossSource, 'connectionTo'>,
+    Pick<TopologySource, 'onAttention' | 'askAll'> {
   /** Only an engine has logs and events. */
   connect?(): Promise<Engine>;
   onEvent?(listener: (event: EngineEvent) => void): () => void;
-  connectionTo?(nodeId: string): Promise<NodeConnection>;
 }
 
 /** An event reported by one of our own operations. With a `part`, it is a step of a failover, or its result. */
@@ -46,11 +49,6 @@ type OperationEvent = Partial<Pick<TimelineEvent, 'at'>> &
  */
 export type OperationStart = Required<Pick<TimelineEvent, 'what' | 'nodes' | 'gathers'>> &
   Pick<TimelineEvent, 'topic'>;
-
-interface NodeOfTopology {
-  readonly topologyId: string;
-  readonly node: NodeSnapshot;
-}
 
 /** How long a server may take to exit after a signal, ms. */
 const ENDING_MS = 10_000;
@@ -80,8 +78,7 @@ const MAX_TOPOLOGIES = 100;
 export class Timelines {
   readonly #timelines = new Map<string, Timeline>();
   readonly #sightings = new Map<string, ChangeDetector>();
-  /** The nodes in the containers that the engine has reported on, by container id, until they are removed. */
-  readonly #inContainers = new Map<string, readonly NodeOfTopology[]>();
+  readonly #containerNodes: ContainerNodes;
   readonly #changed = new Emitter<string>();
   /** Reports the id of a topology whose timeline changed. */
   readonly onChange = this.#changed.subscribe;
@@ -109,6 +106,7 @@ export class Timelines {
   #rules: Promise<Rules> | undefined;
 
   constructor(private readonly source: TimelineSource) {
+    this.#containerNodes = new ContainerNodes(source.store);
     this.#nudges = new Debouncer((id) => {
       source.askAll(id).catch(debugOf(source.log, 'ask after an event'));
     });
@@ -351,7 +349,7 @@ export class Timelines {
   }
 
   #happened(event: EngineEvent): void {
-    for (const { topologyId, node } of this.#concerned(event)) {
+    for (const { topologyId, node } of this.#containerNodes.nodesOf(event)) {
       const before = this.#timelines.get(topologyId)?.lastOf(aboutContainer(node.id));
       const at = this.#happenedAt(event, node);
       // A busy engine takes seconds to notice that a killed server has exited.
@@ -384,33 +382,6 @@ export class Timelines {
   #hasJustStarted(topologyId: string, nodeId: string): boolean {
     const last = this.#timelines.get(topologyId)?.lastOf(aboutContainer(nodeId));
     return last?.happening === 'start' && this.source.now() - last.at < NOTICED_MS;
-  }
-
-  /** When several containers are removed, the listing after the first event may already lack the others. */
-  #concerned(event: EngineEvent): readonly NodeOfTopology[] {
-    const { action, containerId } = event;
-    const listed = this.#nodesIn(event);
-    if (action !== 'destroy') {
-      if (listed.length > 0) this.#inContainers.set(containerId, listed);
-      return listed;
-    }
-    const earlier = this.#inContainers.get(containerId) ?? [];
-    this.#inContainers.delete(containerId);
-    return listed.length > 0 ? listed : earlier;
-  }
-
-  /** The listed nodes that an event concerns. If a container runs several servers, each may belong to a different topology. */
-  #nodesIn({ containerId, containerName, topology: id, node: name }: EngineEvent): NodeOfTopology[] {
-    const known = this.source.store.topologies.filter((topology) => topology.state !== 'creating');
-    return known.flatMap((topology) => {
-      // A replacement container has the same name as the original. A container that merely uses an image made from a
-      // node has only its labels.
-      const succeeds = ({ container }: NodeSnapshot) =>
-        container && containerName === (nameBefore(container.name, container.id) ?? container.name);
-      const isIt = (n: NodeSnapshot) =>
-        n.container?.id === containerId || (topology.id === id && n.name === name && succeeds(n));
-      return topology.nodes.filter(isIt).map((node) => ({ topologyId: topology.id, node }));
-    });
   }
 
   #heard(sentinelId: string, channel: string, payload: string, since: number): void {
@@ -463,40 +434,5 @@ export class Timelines {
     this.#sightings.delete(topologyId);
     this.#calmSince.delete(topologyId);
     this.#nudges.forget(topologyId);
-  }
-}
-
-/** Minimum time between two queries of the same topology, ms. */
-const APART_MS = 120;
-
-/** Queries a topology soon after an event. Events in quick succession share one query. */
-export class Debouncer {
-  readonly #waiting = new Map<string, NodeJS.Timeout>();
-  readonly #last = new Map<string, number>();
-
-  constructor(private readonly ask: (topologyId: string) => void) {}
-
-  /** @param now ms */
-  nudge(topologyId: string, now: number): void {
-    if (this.#waiting.has(topologyId)) return;
-    const wait = Math.max(0, (this.#last.get(topologyId) ?? 0) + APART_MS - now);
-    this.#last.set(topologyId, now + wait);
-    this.#waiting.set(
-      topologyId,
-      setTimeout(() => {
-        this.#waiting.delete(topologyId);
-        this.ask(topologyId);
-      }, wait),
-    );
-  }
-
-  forget(topologyId: string): void {
-    clearTimeout(this.#waiting.get(topologyId));
-    this.#waiting.delete(topologyId);
-    this.#last.delete(topologyId);
-  }
-
-  dispose(): void {
-    for (const id of [...this.#waiting.keys()]) this.forget(id);
   }
 }

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Debouncer } from '../../../../src/core/activity/debouncer';
 import { KEPT_MS } from '../../../../src/core/activity/timeline';
-import { Debouncer, Timelines } from '../../../../src/core/activity/timelines';
+import { Timelines } from '../../../../src/core/activity/timelines';
 import type { EngineEvent } from '../../../../src/core/docker/events';
 import { silentLog } from '../../../../src/core/model/log';
 import type { TopologySnapshot } from '../../../../src/core/model/snapshot';

@@ -4,21 +4,18 @@ import type { Backup } from '../model/backup';
 import { hasReceivedNoKey, hasRunNoWrite } from '../model/copies/running-copy';
 import { debugOf } from '../model/failure';
 import { writesInRange } from '../model/losses/background-traffic';
-import type { DataLoss } from '../model/losses/data-loss';
+import { type DataLoss, isNothing } from '../model/losses/data-loss';
 import { type DiscardedRange, findDiscardedRanges, wasLinkAlive } from '../model/losses/discarded-ranges';
 import { lossesAfterRestart, type Rollback, rollbacksIn } from '../model/losses/restarted-masters';
+import { findReturnedMasters, undoesRollback } from '../model/losses/returned-masters';
 import { lossesToUnrelatedMasters } from '../model/losses/unrelated-masters';
-import { type Info, parseInfo } from '../model/parse/info';
+import { type Info, parseInfo, startTimeOf } from '../model/parse/info';
 import { fieldsOf } from '../model/parse/sentinel';
 import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
 import { observedRole, sentinelNodes } from '../model/topology';
-import type { NodeConnection } from '../redis/connection';
-import { type LogSource, readMatchingLines, readReplicationLogs } from './replication-logs';
-
-export interface LossSource extends LogSource {
-  now(): number;
-  connectionTo?(nodeId: string): Promise<NodeConnection>;
-}
+import type { LossSource } from './loss-source';
+import { readMatchingLines, readReplicationLogs } from './replication-logs';
+import { lossOfReturnedMaster } from './returned-master-losses';
 
 export interface FoundLosses {
   readonly losses: readonly DataLoss[];
@@ -34,11 +31,16 @@ const ASSUMED_SPLIT_SECONDS = 60;
 /** A sentinel promotes a replica within this time of the request. */
 const REQUEST_WINDOW_MS = 15_000;
 
-/** Never rejects. @param backups newest first */
+/**
+ * Never rejects.
+ * @param backups newest first
+ * @param enteredStreams the replication ids of which the activity already says what was lost
+ */
 export async function findLosses(
   source: LossSource,
   topology: TopologySnapshot,
   backups: readonly Backup[],
+  enteredStreams: Promise<ReadonlySet<string>>,
 ): Promise<FoundLosses> {
   const logs = await readReplicationLogs(source, topology);
   const ranges = findDiscardedRanges(topology, logs, backups);
@@ -71,9 +73,22 @@ export async function findLosses(
   const unrelated = lossesToUnrelatedMasters(topology, logs, backups, explained, ourTime).filter(
     ({ node }) => !inPartition.some((one) => one.node === node),
   );
-  for (const rollback of rollbacksIn(logs))
+  const returnedMasters = findReturnedMasters(topology, logs);
+  const rollbacks = rollbacksIn(logs).filter(
+    (rollback) => !returnedMasters.some((returned) => undoesRollback(returned, rollback)),
+  );
+  for (const rollback of rollbacks)
     if (!explained.includes(rollback.loss.stream) && (await mayHaveHadWrites(source, topology, rollback)))
       losses.push({ ...rollback.loss, at: ourTime(rollback.loss.at) });
+  for (const returned of returnedMasters) {
+    const { node, stream } = returned;
+    const isKnown = explained.includes(stream) || inPartition.some((one) => one.node === node);
+    if (isKnown || (await enteredStreams).has(stream)) continue;
+    const loss = await lossOfReturnedMaster(source, topology, returned);
+    if (!loss) continue;
+    if (isNothing(loss)) harmlessStreams.add(stream);
+    losses.push({ ...loss, at: ourTime(loss.at) });
+  }
   return { losses: [...losses, ...inPartition, ...unrelated], harmlessStreams };
 }
 
@@ -91,10 +106,6 @@ async function mayHaveHadWrites(
   const facts = { seconds: (loss.at - linkedAt) / 1000, wasLinkAlive: true, pingSeconds, info: undefined };
   return bytes === undefined || writesInRange(topology, { ...facts, bytes }) !== 'none';
 }
-
-/** By the server's clock. It may be a second late, because the uptime is rounded down. */
-const startTimeOf = (info: Info | undefined): number =>
-  Number(info?.get('server_time_usec')) / 1000 - Number(info?.get('uptime_in_seconds')) * 1000;
 
 type Amount = Pick<Extract<DataLoss, { kind: 'discarded' }>, 'writes' | 'bytes' | 'listedAfter'>;
 

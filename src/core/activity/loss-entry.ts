@@ -26,6 +26,8 @@ function wordsFor(loss: DataLoss, shape: Shape): [what: Text, ...details: Text[]
       eventWords('limitPersistence'),
     ];
   const heir = nameOf(loss.heir);
+  if (loss.kind === 'discarded' && loss.wasIdleAfterRestart)
+    return [eventWords('idleAfterRestart', name, heir)];
   if (isNothing(loss)) return [eventWords('nothingDiscarded', name, heir)];
   const isCounted = loss.bytes === undefined && (isCertain(loss) || loss.writes.most !== undefined);
   const writes = isCounted ? describeWrites(loss.writes) : eventWords('someWrites');
@@ -53,7 +55,9 @@ function wordsFor(loss: DataLoss, shape: Shape): [what: Text, ...details: Text[]
 }
 
 /** Every process gives a loss the same id, so it is entered once. */
-export const lossEntryId = ({ stream }: Pick<DataLoss, 'stream'>): string => `loss.${stream}`;
+export const lossEntryId = (loss: DataLoss): string =>
+  // What the node had from before its restart may be lost nevertheless, which is another entry.
+  loss.kind === 'discarded' && loss.wasIdleAfterRestart ? `idle.${loss.stream}` : `loss.${loss.stream}`;
 
 export function lossEntry(loss: DataLoss, shape: Shape, isDismissed = false): TimelineEntry {
   const [what, ...details] = wordsFor(loss, shape);

@@ -5,9 +5,10 @@ import { observedRole, replicationOf } from '../model/topology';
 import type { Store } from '../monitor/store';
 import { entryAlone } from '../stored/activity';
 import type { TimelineEntry } from './entry';
-import { findLosses, type LossSource } from './find-losses';
+import { findLosses } from './find-losses';
 import type { KeptEntry } from './kept-entry';
 import { lossEntry, lossEntryId } from './loss-entry';
+import type { LossSource } from './loss-source';
 import { MAX_ENTRIES, MAX_LOSSES } from './timeline';
 
 /** Another process stores the report of its drill within this time, unless it was canceled or has died. */
@@ -35,7 +36,7 @@ const streamsOf = ({ nodes }: TopologySnapshot): string =>
 
 /** Enters the losses of one topology into its activity: each once, with the best that any process knows of it. */
 export class LossRecorder {
-  /** What this process knows, by replication id. It is entered again if another process' entry says less. */
+  /** What this process knows, by the id of its entry. It is entered again if another process' entry says less. */
   readonly #losses = new Map<string, DataLoss>();
   #searchedStreams: string | undefined;
   #search: Promise<unknown> = Promise.resolve();
@@ -60,15 +61,19 @@ export class LossRecorder {
       const topology = store.get(this.topologyId);
       if (!topology) return new Set<string>();
       this.#searchedStreams = streamsOf(topology);
-      const [found] = await Promise.all([
-        findLosses(this.source, topology, store.saved),
-        this.timelines.readStored(),
-      ]);
+      const entered = this.#enteredStreams();
+      const [found] = await Promise.all([findLosses(this.source, topology, store.saved, entered), entered]);
       for (const loss of found.losses) this.add(loss);
       return found.harmlessStreams;
     });
     this.#search = searched;
     return searched;
+  }
+
+  async #enteredStreams(): Promise<Set<string>> {
+    await this.timelines.readStored();
+    const entries = this.timelines.latest(this.topologyId, MAX_ENTRIES);
+    return new Set(entries.flatMap(({ lostData }) => lostData?.stream ?? []));
   }
 
   /** Searches if a node has changed its stream since the last search. */
@@ -99,8 +104,9 @@ export class LossRecorder {
   }
 
   #remember(loss: DataLoss): void {
-    const known = this.#losses.get(loss.stream);
-    this.#losses.set(loss.stream, known ? mergeLosses(known, loss) : loss);
+    const id = lossEntryId(loss);
+    const known = this.#losses.get(id);
+    this.#losses.set(id, known ? mergeLosses(known, loss) : loss);
   }
 
   /** Enters what the activity lacks. While a drill runs, losses wait for its report. */

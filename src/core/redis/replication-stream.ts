@@ -66,7 +66,7 @@ export class ReplicationStreamParser extends Tokenizer {
   }
 }
 
-/** A connection that reads a master's replication backlog once, as a replica would after a break. */
+/** A connection that reads a server's replication backlog once, as a replica would after a break. */
 export class BacklogReader {
   private constructor(private readonly client: Client) {}
 
@@ -83,14 +83,14 @@ export class BacklogReader {
   }
 
   /**
-   * Reads INFO while no write can push anything out of the backlog.
-   * @param pauseMs for how long to pause writes first; 0 if they are paused already
+   * Reads INFO ALL, during a pause in which no write can push anything out of the backlog.
+   * @param pauseMs for how long to pause writes first; 0 for no pause
    * @throws NoReply, ServerError
    */
   async readInfo(pauseMs: number): Promise<Info> {
     // The pause is left to lapse, because CLIENT UNPAUSE would also end that of a heal.
     if (pauseMs > 0) await this.#call('CLIENT', 'PAUSE', String(pauseMs), 'WRITE');
-    return parseInfo(String(await this.#call('INFO')));
+    return parseInfo(String(await this.#call('INFO', 'all')));
   }
 
   /**

@@ -134,6 +134,7 @@ const EVENT_TEXTS = {
   mayBeDiscarded: text('{0} may have discarded {1} that it had acknowledged'),
   someWrites: text('writes'),
   nothingDiscarded: text('{0} had no write that {1} lacks, so nothing was lost'),
+  idleAfterRestart: text('No client wrote to {0} between its restart and its demotion to a replica of {1}'),
   lostBytes: text(
     'That was {0} of the replication stream; the servers no longer know which writes were in it.',
   ),

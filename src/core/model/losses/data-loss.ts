@@ -17,6 +17,8 @@ export type DataLoss = {
       readonly hasOverflowed?: boolean | undefined;
       /** Whether SENTINEL FAILOVER replaced it while it worked. */
       readonly wasRequested?: boolean | undefined;
+      /** Set if this is only the proof that it took no writes between a restart and its demotion. */
+      readonly wasIdleAfterRestart?: boolean | undefined;
     } & Takeover)
   | ({
       readonly kind: 'crashed';

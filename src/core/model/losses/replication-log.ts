@@ -27,6 +27,8 @@ export interface FailedResync {
   readonly hadLoadedKeys?: boolean;
   /** Its promotion, if it has been no replica since. A restart does not end that. */
   readonly promotion?: Promotion | undefined;
+  /** When it started, if it was a master from then until it was told to follow this one. */
+  readonly masterSince?: number | undefined;
 }
 
 /** The start of a server that has been a master ever since. */
@@ -71,6 +73,7 @@ const LINES = {
   tooFar: /Requested offset for second ID was (\d+), but I can reply up to (\d+)/,
   otherId: /Replication ID mismatch \(Replica asked for '(\w{40})', my replication IDs are '(\w{40})'/,
   started: /is starting oO0/,
+  ready: /^Ready to accept connections/,
   appendOnlyFileLoaded: /^DB loaded from append only file/,
   keysLoaded: /^Done loading RDB, keys loaded: (\d+)/,
 } as const;
@@ -96,6 +99,8 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
   let linkLostAt: number | undefined;
   let isElected = false;
   let wasMaster = false;
+  let masterSince: number | undefined;
+  let isReady = false;
   let request: FailedResync | undefined;
   for (const { at = 0, message } of entries) {
     const fields = (line: RegExp): string[] | undefined => line.exec(message)?.slice(1);
@@ -115,7 +120,7 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
     const [requestedId, from] = fields(LINES.requested) ?? [];
     if (requestedId) {
       const position = { replicationId: requestedId, offset: Number(from) - 1 };
-      request = { at, position, wasMaster, linkedAt, hadLoadedKeys, promotion };
+      request = { at, position, wasMaster, linkedAt, hadLoadedKeys, promotion, masterSince };
     }
     if (request && LINES.fullResync.test(message)) failedResyncs.push(request);
     const [asked, last] = fields(LINES.tooFar) ?? [];
@@ -129,7 +134,13 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
       master = [host, Number(port)];
       start = undefined;
     }
-    if (LINES.started.test(message)) start = { at, loaded: 'nothing' };
+    if (LINES.started.test(message)) {
+      start = { at, loaded: 'nothing' };
+      isReady = false;
+    }
+    isReady ||= LINES.ready.test(message);
+    // A server that starts as a replica logs this line too, while it loads its snapshot.
+    if (isReady && LINES.demoted.test(message)) masterSince = start?.at;
     const [keys] = fields(LINES.keysLoaded) ?? [];
     if (keys) hadLoadedKeys = keys !== '0';
     if (start && keys && hadLoadedKeys) start = { ...start, loaded: 'snapshot' };
@@ -148,6 +159,7 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
       linkLostAt = undefined;
       isElected = false;
       wasMaster = false;
+      masterSince = undefined;
       request = undefined;
     }
   }

@@ -34,6 +34,8 @@ export function lossesAfterRestart(
 export interface Rollback {
   readonly loss: Extract<DataLoss, { kind: 'restartedEmpty' | 'restartedStale' }>;
   readonly replica: string;
+  /** How far that replica had come in the lost stream. */
+  readonly offset: number;
   /** When that replica had last synchronized before. */
   readonly linkedAt: number;
   readonly hadLoadedKeys: boolean;
@@ -64,7 +66,7 @@ export function rollbacksIn(logs: ReplicationLogs): Rollback[] {
           ? { kind: 'restartedEmpty', ...lost, isEverywhere: false }
           : { kind: 'restartedStale', ...lost, writes: { least: 0 } };
       const bytes = refusal.kind === 'tooFar' ? refusal.askedOffset - refusal.lastOffset : undefined;
-      return [{ loss, replica, linkedAt, hadLoadedKeys, bytes }];
+      return [{ loss, replica, offset: position.offset, linkedAt, hadLoadedKeys, bytes }];
     }),
   );
 }

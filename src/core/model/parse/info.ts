@@ -171,6 +171,10 @@ function formerHistory(info: Info): FormerHistory | undefined {
   };
 }
 
+/** By the server's clock. It may be a second late, because the uptime is rounded down. */
+export const startTimeOf = (info: Info | undefined): number =>
+  Number(info?.get('server_time_usec')) / 1000 - Number(info?.get('uptime_in_seconds')) * 1000;
+
 /** Whether a server's statistics are those since its start. */
 export const countsFromStart = (info: Info): boolean => !info.has('cmdstat_config|resetstat');
 

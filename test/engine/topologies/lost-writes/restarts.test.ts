@@ -1,11 +1,12 @@
 // @module-tag docker
+import type { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import { containerOf, observedRole, replicationOf, sentinelNodes } from '../../../../src/core/model/topology';
 import { succeed } from '../../../fixtures/command-line';
-import { onServers } from '../../../fixtures/variants';
+import { forRelease, onServers, testRows } from '../../../fixtures/variants';
 import { run } from '../../../lab/run';
-import { bystander, json, unwatched } from './split';
+import { bystander, clientOf, json, QUICK, unwatched } from './split';
 
 const lab = bystander();
 
@@ -112,6 +113,53 @@ onServers('redis:8.8', (image) => {
     await follow(master, promoted);
     await seeNewStream(id);
     expect((await json('lost-writes', name)).losses).toEqual([]);
+  });
+
+  /** The sentinels replace the master while it is down, and demote it some seconds after Docker has started it. */
+  async function returnedMaster(ownWrites: number, persistence: 'aof' | 'rdb' | 'none' = 'aof') {
+    const scene = await unwatched(lab, 'sentinel', image, { ...QUICK.sentinel, persistence });
+    const { id, master, heir, demotion } = scene;
+    await docker('kill', master);
+    const promoted = await heir();
+    await docker('start', master);
+    await seeMaster(id, master);
+    for (let i = 0; i < ownWrites; i++) await lab.run(master, 'SET', `returned:${i}`, 'paid');
+    await demotion();
+    const client = clientOf(promoted);
+    for (let i = 0; i < 40; i++) await client.set(`newer:${i}`, 'paid');
+    expect(await client.wait(2, 20_000)).toBe(2);
+    return { ...scene, client };
+  }
+
+  const overflowBacklog = async (client: Redis) => {
+    await client.set('large', Buffer.alloc(2_000_000));
+    expect(await client.wait(2, 20_000)).toBe(2);
+  };
+
+  testRows<['aof' | 'rdb' | 'none']>([['aof'], forRelease(['rdb']), forRelease(['none'])])(
+    'the writes that a returned master took until its demotion are counted (persistence: %s)',
+    async (persistence) => {
+      const { name, master } = await returnedMaster(25, persistence);
+      const syncs = async () => /sync_full:\d+/.exec(String(await lab.run(master, 'INFO', 'stats')))?.[0];
+      const before = await syncs();
+      expect((await json('lost-writes', name)).losses).toMatchObject([
+        { node: master.name, certain: true, what: expect.stringContaining('discarded at least 25 writes') },
+      ]);
+      expect(await syncs()).toBe(before);
+    },
+  );
+
+  test('a returned master that took no writes has lost nothing, also once its backlog no longer shows that', async () => {
+    const { name, client } = await returnedMaster(0);
+    expect((await json('lost-writes', name)).losses).toEqual([]);
+    await overflowBacklog(client);
+    expect((await json('lost-writes', name)).losses).toEqual([]);
+  });
+
+  test('a returned master may have lost writes if nobody asked before its backlog overflowed', async () => {
+    const { name, master, client } = await returnedMaster(25);
+    await overflowBacklog(client);
+    expect((await json('lost-writes', name)).losses).toMatchObject([{ node: master.name, certain: false }]);
   });
 
   test('a repair that discards the writes of a returned master names them once, with the backup', async () => {

@@ -1,0 +1,104 @@
+/** Asks a master that came back from a restart and was demoted whether clients wrote to it in between. */
+
+import { hasRunNoWrite } from '../model/copies/running-copy';
+import { errorMessage } from '../model/failure';
+import type { WriteCount } from '../model/format';
+import type { DataLoss } from '../model/losses/data-loss';
+import { countClientWrites, type ReturnedMaster } from '../model/losses/returned-masters';
+import { isUp } from '../model/node-presence';
+import { writingCommands } from '../model/parse/command-flags';
+import { countsFromStart, type Info, parseInfo, startTimeOf } from '../model/parse/info';
+import type { NodeSnapshot, TopologySnapshot } from '../model/snapshot';
+import { observedRole } from '../model/topology';
+import { BacklogReader } from '../redis/replication-stream';
+import { ServerError } from '../redis/reply';
+import { timeLimits } from '../time-limits';
+import type { LossSource } from './loss-source';
+
+/** The servers no longer know, or the server cannot be asked at the moment. */
+type NoCount = 'forgotten' | 'askLater';
+
+/** Sentinels leave a returned master alone for 8 s (sentinel.c, sentinelRefreshInstanceInfo). Our own starts demote it at once. */
+const SENTINEL_DEMOTION_DELAY_MS = 7000;
+
+/** A backlog that has dropped its beginning is at least as long as its size was then, which is this by default. */
+const DEFAULT_BACKLOG_BYTES = 1024 * 1024;
+
+/** The uptime is rounded down, and the first line of a log comes a moment after the start. */
+const START_TIME_ERROR_MS = 2000;
+
+/** Never rejects. @returns undefined if there is nothing to enter, or not yet */
+export async function lossOfReturnedMaster(
+  source: LossSource,
+  topology: TopologySnapshot,
+  returned: ReturnedMaster,
+): Promise<DataLoss | undefined> {
+  const { node, heir, stream, startedAt, demotedAt } = returned;
+  const server = topology.nodes.find(({ id }) => id === node);
+  const writes = server && isUp(server) ? await askForCount(source, server, returned) : 'forgotten';
+  if (writes === 'askLater') return undefined;
+  const loss = { kind: 'discarded', node, heir, stream, at: demotedAt } as const;
+  if (writes !== 'forgotten' && writes.most !== 0) return { ...loss, writes };
+  if (topology.shape !== 'sentinel' || demotedAt - startedAt < SENTINEL_DEMOTION_DELAY_MS) return undefined;
+  // The proof is entered too, because a later process may find that the server has forgotten it.
+  return writes === 'forgotten'
+    ? { ...loss, writes: { least: 0 } }
+    : { ...loss, writes, wasIdleAfterRestart: true };
+}
+
+async function askForCount(
+  source: LossSource,
+  server: NodeSnapshot,
+  returned: ReturnedMaster,
+): Promise<WriteCount | NoCount> {
+  if (!observedRole(server)) return 'askLater';
+  return readCount(source, server, returned).catch((error: unknown) => {
+    source.log.debug(`counting the writes of ${server.name} since its restart: ${errorMessage(error)}`);
+    return error instanceof ServerError && !['NOMASTERLINK', 'LOADING'].includes(error.code)
+      ? 'forgotten'
+      : 'askLater';
+  });
+}
+
+async function readCount(
+  source: LossSource,
+  { id }: NodeSnapshot,
+  { startedAt, hasSameCopy }: ReturnedMaster,
+): Promise<WriteCount | NoCount> {
+  const connection = await source.connectionTo?.(id);
+  const target = source.targetTo?.(id);
+  if (!connection || !target) return 'forgotten';
+  const info = parseInfo(String(await connection.run(['INFO', 'all'])));
+  if (startTimeOf(info) > startedAt + START_TIME_ERROR_MS || !countsFromStart(info)) return 'forgotten';
+  if (hasRunNoWrite(info)) return { least: 0, most: 0 };
+  if (!hasSameCopy || info.get('role') === 'master') return 'forgotten';
+  if (info.get('master_link_status') !== 'up') return 'askLater';
+  if (!hasWholeBacklog(info)) return 'forgotten';
+  const writeCommands = writingCommands(await connection.run(['COMMAND'], timeLimits.slowReply));
+  using reader = await BacklogReader.open(target);
+  const latest = await reader.readInfo(0);
+  if (!hasWholeBacklog(latest) || latest.get('master_replid') !== info.get('master_replid'))
+    return 'askLater';
+  return countClientWrites(latest, writeCommands, await countReplicated(reader, latest));
+}
+
+/**
+ * Whether the backlog has all that a replica has received since it copied its master. Half of it has to be free, so that it can be
+ * read without a pause: if its beginning were pushed out meanwhile, the server would start a full synchronization.
+ */
+const hasWholeBacklog = (info: Info): boolean =>
+  info.get('repl_backlog_active') === '1' &&
+  Number(info.get('repl_backlog_histlen')) <=
+    Math.min(Number(info.get('repl_backlog_size')), DEFAULT_BACKLOG_BYTES) / 2;
+
+async function countReplicated(reader: BacklogReader, info: Info): Promise<Map<string, number>> {
+  const counts = new Map<string, number>();
+  const after = Number(info.get('repl_backlog_first_byte_offset')) - 1;
+  const until = Number(info.get('master_repl_offset'));
+  if (after < until)
+    await reader.read(info.get('master_replid') ?? '', after, until, ({ name }) => {
+      const command = name.toLowerCase();
+      counts.set(command, (counts.get(command) ?? 0) + 1);
+    });
+  return counts;
+}

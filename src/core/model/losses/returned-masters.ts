@@ -1,0 +1,100 @@
+/**
+ * A master that Docker restarts comes back as a master, even if it has been replaced, and with a stream of no known history.
+ * Offsets do not count the writes that it accepts until it is demoted, but its command statistics do.
+ */
+
+import { endOf, type Position } from '../copies/copy';
+import type { WriteCount } from '../format';
+import { commandCounts } from '../parse/client-list';
+import type { Info } from '../parse/info';
+import type { TopologySnapshot } from '../snapshot';
+import { nodeAt } from '../topology';
+import { knownForks, type ReplicationLogs } from './replication-log';
+import type { Rollback } from './restarted-masters';
+import { lastSharedOffset } from './stream-forks';
+
+/** A master that ran beside its heir after a restart, and then copied it. Nodes are given by id, and times are the server's. */
+export interface ReturnedMaster {
+  readonly node: string;
+  readonly heir: string;
+  /** The replication id that it had in between. */
+  readonly stream: string;
+  /** How much the heir has of the stream from before the restart. */
+  readonly inherited: Position;
+  readonly startedAt: number;
+  readonly demotedAt: number;
+  /** Whether it has neither been promoted nor copied a master again since. */
+  readonly hasSameCopy: boolean;
+}
+
+/** A cluster has none: a master rejects writes after its start, until it has heard of its replacement. */
+export function findReturnedMasters(topology: TopologySnapshot, logs: ReplicationLogs): ReturnedMaster[] {
+  if (topology.shape === 'cluster') return [];
+  const forks = knownForks(topology, logs);
+  return [...logs].flatMap(([node, { failedResyncs, promotions, linkTimes }]) =>
+    failedResyncs.flatMap(({ at, position, masterSince }) => {
+      if (masterSince === undefined) return [];
+      const lastLinkedAt = linkTimes.findLast((time) => time <= masterSince) ?? Number.NEGATIVE_INFINITY;
+      const replacement = forks.findLast(
+        (fork) =>
+          fork.master !== undefined &&
+          nodeAt(topology, ...fork.master)?.id === node &&
+          fork.at !== undefined &&
+          fork.at > lastLinkedAt &&
+          fork.at <= at,
+      );
+      // If a node has continued its new stream, offsets tell what was discarded.
+      if (!replacement || lastSharedOffset(position, endOf(replacement.replicationId), forks) !== undefined)
+        return [];
+      const hasSameCopy = [...failedResyncs, ...promotions].every((event) => event.at <= at);
+      const stream = position.replicationId;
+      return [
+        {
+          node,
+          heir: replacement.node,
+          stream,
+          inherited: replacement.parent,
+          startedAt: masterSince,
+          demotedAt: at,
+          hasSameCopy,
+        },
+      ];
+    }),
+  );
+}
+
+/** Whether a replica has copied a returned master for a while, but the heir has kept all that the replica discarded. */
+export const undoesRollback = (returned: ReturnedMaster, { loss, offset }: Rollback): boolean =>
+  returned.node === loss.node &&
+  returned.inherited.replicationId === loss.stream &&
+  returned.inherited.offset >= offset;
+
+/** Unlike DEL or LPOP, these hardly ever succeed without changing data. */
+const CHANGING_COMMANDS: ReadonlySet<string> = new Set(
+  `append decr decrby getset hincrby hincrbyfloat hmset hset incr incrby incrbyfloat lpush mset psetex restore rpush set setex
+  xadd zincrby`.split(/\s+/),
+);
+
+/**
+ * How many writes clients have sent to a server that is a replica now.
+ * @param info its reply to INFO ALL
+ * @param writeCommands the names of the commands that write
+ * @param replicated by name, how many commands it had received from its master at the time of that reply
+ */
+export function countClientWrites(
+  info: Info,
+  writeCommands: ReadonlySet<string>,
+  replicated: ReadonlyMap<string, number>,
+): WriteCount {
+  const calls = new Map<string, number>();
+  for (const [fullName, { done }] of commandCounts(info)) {
+    const [name = ''] = fullName.split('|');
+    if (writeCommands.has(fullName)) calls.set(name, (calls.get(name) ?? 0) + done);
+  }
+  const fromClients = [...calls]
+    .map(([name, count]) => ({ name, count: count - (replicated.get(name) ?? 0) }))
+    .filter(({ count }) => count > 0);
+  if (fromClients.length === 0) return { least: 0, most: 0 };
+  const changing = fromClients.filter(({ name }) => CHANGING_COMMANDS.has(name));
+  return { least: changing.reduce((sum, { count }) => sum + count, 0) };
+}

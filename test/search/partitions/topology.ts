@@ -1,4 +1,5 @@
 import { LABEL } from '../../../src/core/docker/labels';
+import { docker } from '../../fixtures/docker-command';
 import { nextPorts } from '../../lab/port-blocks';
 import { uniqueName } from '../../lab/run-record';
 import type { Connections } from '../sequences/connections';
@@ -129,7 +130,7 @@ export class Topology {
     const mounting = volumes.flatMap((name) => ['-f', `volume=${name}`]);
     const helpers = mounting.length > 0 ? (await programs.docker('ps', '-aq', ...mounting)).split('\n') : [];
     const containers = [...new Set([...(await this.#list('ps', '-aq')), ...helpers])].filter(Boolean);
-    if (containers.length > 0) await programs.docker('rm', '-fv', ...containers);
+    if (containers.length > 0) await docker('rm', '-fv', ...containers);
     if (volumes.length > 0) await programs.docker('volume', 'rm', '-f', ...volumes);
     for (const network of await this.#list('network', 'ls', '-q'))
       await programs.docker('network', 'rm', network);

@@ -167,6 +167,12 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
   return { promotions, failedResyncs, refusals, replicaLostTimes, linkTimes, beginsAt };
 }
 
+/** The replication id of the master that refused to continue from a position in a stream that it did not know. */
+export const refusingStream = (logs: ReplicationLogs, { replicationId }: Position): string | undefined =>
+  [...logs.values()]
+    .flatMap(({ refusals }) => refusals)
+    .flatMap((one) => (one.kind === 'otherId' && one.askedId === replicationId ? one.ownId : []))[0];
+
 /** The forks in the logs, and those in INFO of which the logs say nothing. */
 export function knownForks(topology: TopologySnapshot, logs: ReplicationLogs): (Fork & Partial<Promotion>)[] {
   const logged = [...logs].flatMap(([node, { promotions }]) => promotions.map((one) => ({ ...one, node })));

@@ -9,7 +9,7 @@ import { commandCounts } from '../parse/client-list';
 import type { Info } from '../parse/info';
 import type { TopologySnapshot } from '../snapshot';
 import { nodeAt } from '../topology';
-import { knownForks, type ReplicationLogs } from './replication-log';
+import { knownForks, type ReplicationLogs, refusingStream } from './replication-log';
 import type { Rollback } from './restarted-masters';
 import { lastSharedOffset } from './stream-forks';
 
@@ -32,10 +32,10 @@ export function findReturnedMasters(topology: TopologySnapshot, logs: Replicatio
   if (topology.shape === 'cluster') return [];
   const forks = knownForks(topology, logs);
   return [...logs].flatMap(([node, { failedResyncs, promotions, linkTimes }]) =>
-    failedResyncs.flatMap(({ at, position, masterSince }) => {
+    failedResyncs.flatMap(({ at, position, masterSince, promotion }) => {
       if (masterSince === undefined) return [];
       const lastLinkedAt = linkTimes.findLast((time) => time <= masterSince) ?? Number.NEGATIVE_INFINITY;
-      const replacement = forks.findLast(
+      const ofItsReplica = forks.findLast(
         (fork) =>
           fork.master !== undefined &&
           nodeAt(topology, ...fork.master)?.id === node &&
@@ -43,6 +43,9 @@ export function findReturnedMasters(topology: TopologySnapshot, logs: Replicatio
           fork.at > lastLinkedAt &&
           fork.at <= at,
       );
+      // Sentinels can also replace a promoted node by one that has never followed it.
+      const heirStream = promotion && refusingStream(logs, position);
+      const replacement = ofItsReplica ?? forks.find(({ replicationId }) => replicationId === heirStream);
       // If a node has continued its new stream, offsets tell what was discarded.
       if (!replacement || lastSharedOffset(position, endOf(replacement.replicationId), forks) !== undefined)
         return [];

@@ -5,8 +5,8 @@ import { endOf } from '../copies/copy';
 import type { TopologySnapshot } from '../snapshot';
 import { dataNodes, masterOf, observedRole } from '../topology';
 import type { DataLoss } from './data-loss';
-import { type FailedResync, knownForks, type ReplicationLogs } from './replication-log';
-import { lastSharedOffset, positionOf } from './stream-forks';
+import { type FailedResync, knownForks, type ReplicationLogs, refusingStream } from './replication-log';
+import { type Fork, lastSharedOffset, positionOf } from './stream-forks';
 
 /**
  * The losses of masters that have copied such another one. Whether they had writes of their own is unknown.
@@ -42,7 +42,9 @@ export function lossesToUnrelatedMasters(
       const isKnown = [...explained, ...backedUp.map(({ stream }) => stream)].includes(
         position.replicationId,
       );
-      const outdated = isKnown ? undefined : outdatedMaster(logs, resync);
+      const outdated = isKnown
+        ? undefined
+        : (outdatedMaster(logs, resync) ?? rivalMaster(logs, forks, resync));
       if (!promotion || !outdated || lastSharedOffset(position, endOf(outdated.stream), forks) !== undefined)
         return [];
       return [{ ...unknown, node, heir: outdated.node, stream: promotion.replicationId, at: ourTime(at) }];
@@ -64,4 +66,19 @@ function outdatedMaster(
           one.kind === 'otherId' && one.askedId === position.replicationId ? { node, stream: one.ownId } : [],
         ),
   )[0];
+}
+
+/** The master that a promoted node has copied, if that descends from the same stream without any of the promoted node's. */
+function rivalMaster(
+  logs: ReplicationLogs,
+  forks: readonly Fork[],
+  { position, promotion, wasMaster }: FailedResync,
+): { readonly node: string; readonly stream: string } | undefined {
+  const stream = refusingStream(logs, position);
+  const rival = forks.find(({ replicationId }) => replicationId === stream);
+  if (!wasMaster || !promotion || !rival) return undefined;
+  const shared = lastSharedOffset(endOf(promotion.replicationId), endOf(rival.replicationId), forks);
+  return shared !== undefined && shared <= promotion.parent.offset
+    ? { node: rival.node, stream: rival.replicationId }
+    : undefined;
 }

@@ -1,10 +1,11 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseReplicationLog } from '../../../../../src/core/model/losses/replication-log';
 import {
   countClientWrites,
   findReturnedMasters,
   undoesRollback,
 } from '../../../../../src/core/model/losses/returned-masters';
+import { lossesToUnrelatedMasters } from '../../../../../src/core/model/losses/unrelated-masters';
 import { hostOf } from '../../../../../src/core/model/topology';
 import { master, observed, replica, topology } from '../../../../fixtures/offline/observed';
 
@@ -33,15 +34,17 @@ const copy = (at: number, stream: string): Line[] => [
   [at, 'MASTER <-> REPLICA sync: Finished with success'],
 ];
 
-function find(heirLog: Line[], returnedLog: Line[], shape: 'sentinel' | 'cluster' = 'sentinel') {
+function logsOf(heirLog: Line[], returnedLog: Line[]) {
   const parse = (lines: Line[]) =>
     parseReplicationLog(lines.map(([at, message]) => ({ level: 'notice', at, message })));
-  const logs = new Map([
+  return new Map([
     ['t/n0', parse(heirLog)],
     ['t/n1', parse(returnedLog)],
   ]);
-  return findReturnedMasters(topology(shape, nodes), logs);
 }
+
+const find = (heirLog: Line[], returnedLog: Line[]) =>
+  findReturnedMasters(topology('sentinel', nodes), logsOf(heirLog, returnedLog));
 
 const RETURN = [STARTING, READY, DEMOTED, ...copy(30, RESTARTED)];
 
@@ -81,6 +84,35 @@ test.each<[string, Line[], Line[]]>([
   ['a master whose new stream the heir has continued', promotion(25, RESTARTED), RETURN],
 ])('%s is no returned master', (_, heirLog, returnedLog) => {
   expect(find(heirLog, returnedLog)).toEqual([]);
+});
+
+describe('a promoted node that restarts, and is replaced by a node that', () => {
+  const OWN = 'd'.repeat(40);
+  const fork = (at: number, parent: string, until: number, id: string): Line => [
+    at,
+    `Setting secondary replication ID to ${parent}, valid up to offset: ${until}. New replication ID is ${id}`,
+  ];
+  const ownLog = [fork(5, FIRST, 101, OWN), ...RETURN];
+  const heirLog = (parent: string): Line[] => [
+    [1, 'Connecting to MASTER 10.0.0.8:6379'],
+    [15, 'MASTER <-> REPLICA sync: Finished with success'],
+    fork(19, parent, 501, PROMOTED),
+    [
+      30,
+      `Replication ID mismatch (Replica asked for '${RESTARTED}', my replication IDs are '${PROMOTED}' and`,
+    ],
+  ];
+  const earlierLosses = (parent: string) =>
+    lossesToUnrelatedMasters(topology('sentinel', nodes), logsOf(heirLog(parent), ownLog), [], [], Number);
+
+  test('followed the old master may have lost its writes from before and after the restart', () => {
+    expect(find(heirLog(FIRST), ownLog)).toMatchObject([{ node: 't/n1', heir: 't/n0', stream: RESTARTED }]);
+    expect(earlierLosses(FIRST)).toMatchObject([{ node: 't/n1', heir: 't/n0', stream: OWN }]);
+  });
+
+  test('followed it keeps its writes from before the restart', () => {
+    expect(earlierLosses(OWN)).toEqual([]);
+  });
 });
 
 test('a replica that has copied the empty returned master has lost only what the heir lacks', () => {

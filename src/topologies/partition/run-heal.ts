@@ -37,6 +37,7 @@ import { DROP_CLIENTS, REWRITE } from '../failover/failover-plan';
 import { explained, type Task } from '../nodes/node-handle';
 import { reportingWait } from '../nodes/wait';
 import { removeCut, removeRecord } from './cut';
+import { lossesOfDemoted } from './demoted-masters';
 import { findPartition } from './find-partition';
 import { HealBackups, type NodeBackup } from './heal-backups';
 import { trustedUntil } from './master-trust';
@@ -168,7 +169,10 @@ class Healing {
     const ofRunning = this.#backups
       .lossesIn(now)
       .filter(({ node }) => !ofEnded.some((one) => one.node === node));
-    await onLosses?.([...ofRunning, ...ofEnded]);
+    const ofDemoted = lossesOfDemoted(this.record, topology, backups, found.at).filter(
+      ({ node }) => !ofEnded.some((one) => one.node === node),
+    );
+    await onLosses?.([...ofRunning, ...ofDemoted, ...ofEnded]);
     await removeRecord(monitor, before.id, operation);
     const masters = mastersOf(now);
     if (before.shape === 'replication' && masters.length > 1)

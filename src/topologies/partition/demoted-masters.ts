@@ -1,0 +1,27 @@
+import type { PartitionRecord } from '../../core/docker/records/partition-records';
+import type { DataLoss } from '../../core/model/losses/data-loss';
+import type { TopologySnapshot } from '../../core/model/snapshot';
+import { masterOf } from '../../core/model/topology';
+import { type NodeBackup, streamOf } from './heal-backups';
+
+/**
+ * The losses of the masters that were replicas already when the heal began, but still had their own data. Routes stop only what
+ * a node sends, so news of a takeover can reach it on a link that has not timed out yet.
+ * @param topology before the nodes were reconnected
+ * @param at ms since 1970
+ */
+export function lossesOfDemoted(
+  { masters }: PartitionRecord,
+  topology: TopologySnapshot,
+  backups: readonly NodeBackup[],
+  at: number,
+): DataLoss[] {
+  return masters.flatMap(({ id, stream }): DataLoss[] => {
+    const node = topology.nodes.find((one) => one.id === id);
+    const heir = node && streamOf(node) === stream ? masterOf(node, topology) : undefined;
+    const backup = backups.findLast((one) => one.node === node?.name)?.backup;
+    return heir && backup !== undefined
+      ? [{ kind: 'discarded', node: id, heir: heir.id, stream, at, writes: { least: 0 }, backup }]
+      : [];
+  });
+}

@@ -81,7 +81,7 @@ export async function cutOff({ monitor, operation }: Work, plan: PartitionPlan):
       nodes.map(async (node) => {
         if (bindTo !== undefined) return leaveLoopback(monitor, node, bindTo);
         await setRoutes(engine, topology, containerOf(node).id, 'add', blocked);
-        // Routes stop only what a node sends. Until its master misses an acknowledgment, writes would still arrive.
+        // Otherwise, the replica would call its link up until `repl-timeout`.
         if (others.some((other) => other === masterOf(node, topology)))
           await (await monitor.connectionTo(node.id)).run(['CLIENT', 'KILL', 'TYPE', 'master']);
       }),

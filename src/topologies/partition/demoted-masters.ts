@@ -5,8 +5,8 @@ import { masterOf } from '../../core/model/topology';
 import { type NodeBackup, streamOf } from './heal-backups';
 
 /**
- * The losses of the masters that were replicas already when the heal began, but still had their own data. Routes stop only what
- * a node sends, so news of a takeover can reach it on a link that has not timed out yet.
+ * The losses of the masters that were replicas already when the heal began, but still had their own data, as after a
+ * REPLICAOF that the user has typed.
  * @param topology before the nodes were reconnected
  * @param at ms since 1970
  */

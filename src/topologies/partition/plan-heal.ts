@@ -76,7 +76,10 @@ export const othersInShard = (master: NodeSnapshot, topology: TopologySnapshot):
 /** The master that a node will have to copy, if it cannot have done so all along. */
 export function replacementOf(node: NodeSnapshot, topology: TopologySnapshot): NodeSnapshot | undefined {
   const role = observedRole(node);
-  const winner = role && winnerFor(node, topology);
+  const named = role && winnerFor(node, topology);
+  // Until a failover ends, the sentinels name the old master, even if the user has made it a replica.
+  const isNamedOutdated = role === 'replica' && named && observedRole(named) === 'replica';
+  const winner = isNamedOutdated ? rootMaster(node, topology) : named;
   if (!winner || winner === node || (isUp(winner) && observedRole(winner) !== 'master')) return undefined;
   if (role === 'replica') {
     // The start of a stopped master takes care of the replicas that follow it.

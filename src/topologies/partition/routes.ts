@@ -35,6 +35,12 @@ for peer; do
   if ip route get $peer >/dev/null 2>&1; then [ $how = del ]; else [ $how = add ]; fi || exit 1
 done`;
 
+/**
+ * A route stops only what a node sends, so it would still receive on the connections that it has. With this loose reverse path
+ * filter, the kernel also drops what comes from an address that it cannot reach. Without rejecting routes, that drops nothing.
+ */
+const DROP_PACKETS_FROM_UNREACHABLE = { 'net.ipv4.conf.all.rp_filter': '2' };
+
 /** @throws Failure if a node's image has no program for it; Cancelled */
 export async function assertRoutable(engine: Engine, node: NodeSnapshot, signal: AbortSignal): Promise<void> {
   const { id, image } = containerOf(node);
@@ -66,7 +72,7 @@ export async function setRoutes(
       ...writeTopologyLabels({ topology, name, file }),
       [LABEL.held]: purposeIn(topology) + randomUUID(),
     },
-    network: { of: container, what },
+    network: { of: container, what, sysctls: how === 'add' ? DROP_PACKETS_FROM_UNREACHABLE : {} },
   });
   if (exitCode !== 0) throw new Failure(what, { why: output.trim(), remedies: ['retry', 'showLog'] });
 }

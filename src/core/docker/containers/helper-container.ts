@@ -27,8 +27,15 @@ export async function runOnce(
     readonly labels: Readonly<Record<string, string>>;
     /** The id of a container whose volumes it may read. */
     readonly volumesFrom?: string;
-    /** The id of a running container whose network it may configure, and what it is called if that fails. */
-    readonly network?: { readonly of: string; readonly what: Text };
+    /** A running container whose network it may configure. */
+    readonly network?: {
+      /** The container's id. */
+      readonly of: string;
+      /** What it is called if that fails. */
+      readonly what: Text;
+      /** They stay set in that network until the container stops. */
+      readonly sysctls: Readonly<Record<string, string>>;
+    };
   },
   signal?: AbortSignal,
 ): Promise<{ exitCode: number; output: string }> {
@@ -50,7 +57,11 @@ export async function runOnce(
       AutoRemove: true,
       // Replaces the volume that the image may declare, which Podman would leave behind.
       Tmpfs: { [DATA_DIR]: '' },
-      ...(network && { NetworkMode: `container:${network.of}`, CapAdd: ['NET_ADMIN'] }),
+      ...(network && {
+        NetworkMode: `container:${network.of}`,
+        CapAdd: ['NET_ADMIN'],
+        Sysctls: { ...network.sysctls },
+      }),
       ...(program.volumesFrom && {
         VolumesFrom: [`${program.volumesFrom}:ro`],
         Tmpfs: {},

@@ -126,6 +126,31 @@ test('a replica gets no write while it is cut off, and catches up without a back
   expect(await succeed('heal', t.name)).toContain('Nothing to do');
 });
 
+test('a master that is cut off hears nothing of a takeover, although its links have not timed out', async () => {
+  const t = await lab.up('cluster', 'redis:7.0', { clients: 'containers', nodeTimeoutMs: 30_000 });
+  const [old, heir] = [headOf(t), existing(replicasOf(t)[0])];
+  await lab.partition(t.id, old);
+  await connect(heir).call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+  await lab.untilReplaced(t);
+  // The new master tells all nodes at once, so this is ample time for the news to arrive.
+  await sleep(1000);
+  expect(await connect(old).set(KEY, 7)).toBe('OK');
+});
+
+test('healing names the loss of a master that the user has demoted while it was cut off', async () => {
+  const t = await lab.up('sentinel', 'redis:7.0', { clients: 'containers', replicas: 1 });
+  const old = headOf(t);
+  await lab.partition(t.id, old);
+  await connect(old).set(KEY, 7);
+  const heir = await lab.untilReplaced(t);
+  await connect(old).replicaof(existing(hostOf(heir)), heir.port);
+  const { backups, losses } = await lab.heal(t.id);
+  expect(losses.map(({ lostData }) => lostData)).toMatchObject([
+    { node: old.id, backup: backups[0]?.backup },
+  ]);
+  expect(await lab.savedValue(backups[0]?.backup, t)).toBe(7);
+});
+
 test('nodes that are cut off together reach each other, and follow the new master after healing', async () => {
   const t = await lab.up('sentinel', 'redis:7.0');
   const [old, companion] = [headOf(t), existing(replicasOf(t)[0])];

@@ -39,7 +39,7 @@ export async function lossOfReturnedMaster(
   if (writes === 'askLater') return undefined;
   const loss = { kind: 'discarded', node, heir, stream, at: demotedAt } as const;
   if (writes !== 'forgotten' && writes.most !== 0) return { ...loss, writes };
-  if (topology.shape !== 'sentinel' || demotedAt - startedAt < SENTINEL_DEMOTION_DELAY_MS) return undefined;
+  if (demotedAt - startedAt < SENTINEL_DEMOTION_DELAY_MS) return undefined;
   // The proof is entered too, because a later process may find that the server has forgotten it.
   return writes === 'forgotten'
     ? { ...loss, writes: { least: 0 } }

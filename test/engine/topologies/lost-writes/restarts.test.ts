@@ -1,4 +1,5 @@
 // @module-tag docker
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { expect, test } from 'vitest';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
@@ -113,6 +114,19 @@ onServers('redis:8.8', (image) => {
     await follow(master, promoted);
     await seeNewStream(id);
     expect((await json('lost-writes', name)).losses).toEqual([]);
+  });
+
+  test('an outdated master that was demoted by hand may have lost writes if it restarts before anybody asks', async () => {
+    const { id, name, master, promoted } = await twoMasters();
+    await lab.run(master, 'SET', 'returned', 'paid');
+    // A demotion right after the start is taken for one of our own starts.
+    await sleep(8000);
+    await follow(master, promoted);
+    await seeNewStream(id);
+    await lab.run(master, 'CONFIG', 'REWRITE');
+    await docker('restart', master);
+    await seeNewStream(id);
+    expect((await json('lost-writes', name)).losses).toMatchObject([{ node: master.name, certain: false }]);
   });
 
   /** The sentinels replace the master while it is down, and demote it some seconds after Docker has started it. */

@@ -166,13 +166,11 @@ class Healing {
     const found = { backups, compared: this.#backups.compared, at: monitor.now() };
     const ofEnded = lossesOfEnded(ended, now, found);
     // A master that has restarted has a new stream, but its backup has the writes of both.
-    const ofRunning = this.#backups
-      .lossesIn(now)
-      .filter(({ node }) => !ofEnded.some((one) => one.node === node));
-    const ofDemoted = lossesOfDemoted(this.record, topology, backups, found.at).filter(
-      ({ node }) => !ofEnded.some((one) => one.node === node),
-    );
-    await onLosses?.([...ofRunning, ...ofDemoted, ...ofEnded]);
+    const ofRunning = [
+      ...this.#backups.lossesIn(now),
+      ...lossesOfDemoted(this.record, topology, backups, found.at),
+    ].filter(({ node }) => !ofEnded.some((one) => one.node === node));
+    await onLosses?.([...ofRunning, ...ofEnded]);
     await removeRecord(monitor, before.id, operation);
     const masters = mastersOf(now);
     if (before.shape === 'replication' && masters.length > 1)

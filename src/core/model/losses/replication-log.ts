@@ -168,10 +168,12 @@ export function parseReplicationLog(entries: readonly LogEntry[]): ReplicationLo
 }
 
 /** The replication id of the master that refused to continue from a position in a stream that it did not know. */
-export const refusingStream = (logs: ReplicationLogs, { replicationId }: Position): string | undefined =>
-  [...logs.values()]
-    .flatMap(({ refusals }) => refusals)
-    .flatMap((one) => (one.kind === 'otherId' && one.askedId === replicationId ? one.ownId : []))[0];
+export const refusingStream = (logs: ReplicationLogs, position: Position): string | undefined =>
+  [...logs.values()].flatMap(({ refusals }) => streamsRefusing(refusals, position))[0];
+
+/** The replication ids that a server had when it refused a position, because it did not know that stream. */
+export const streamsRefusing = (refusals: readonly Refusal[], { replicationId }: Position): string[] =>
+  refusals.flatMap((one) => (one.kind === 'otherId' && one.askedId === replicationId ? one.ownId : []));
 
 /** The forks in the logs, and those in INFO of which the logs say nothing. */
 export function knownForks(topology: TopologySnapshot, logs: ReplicationLogs): (Fork & Partial<Promotion>)[] {

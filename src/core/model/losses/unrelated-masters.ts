@@ -5,7 +5,13 @@ import { endOf } from '../copies/copy';
 import type { TopologySnapshot } from '../snapshot';
 import { dataNodes, masterOf, observedRole } from '../topology';
 import type { DataLoss } from './data-loss';
-import { type FailedResync, knownForks, type ReplicationLogs, refusingStream } from './replication-log';
+import {
+  type FailedResync,
+  knownForks,
+  type ReplicationLogs,
+  refusingStream,
+  streamsRefusing,
+} from './replication-log';
 import { type Fork, lastSharedOffset, positionOf } from './stream-forks';
 
 /**
@@ -62,9 +68,7 @@ function outdatedMaster(
   return [...logs].flatMap(([node, { refusals, linkTimes, beginsAt }]) =>
     beginsAt > promotion.at || linkTimes.some((time) => time >= promotion.at && time <= at)
       ? []
-      : refusals.flatMap((one) =>
-          one.kind === 'otherId' && one.askedId === position.replicationId ? { node, stream: one.ownId } : [],
-        ),
+      : streamsRefusing(refusals, position).map((stream) => ({ node, stream })),
   )[0];
 }
 

@@ -10,33 +10,41 @@ export function testMainJob(user: User): void {
   const ask = (name: string, port: number, ...command: string[]): Promise<string> =>
     user.lab('cli', name, '--node', `${name}-${port}`, ...command);
 
-  test('replication: create, fail over, stop and start, apply, back up and restore', LONG, async () => {
-    const { name, firstPort } = await user.up('replication', '--replicas', '1');
-    await user.ping(firstPort, 2);
-    await user.keys(name, 'write', 'first');
+  test(
+    'replication: create, partition, fail over, stop and start, apply, back up and restore',
+    LONG,
+    async () => {
+      const { name, firstPort } = await user.up('replication', '--replicas', '1');
+      await user.ping(firstPort, 2);
+      await user.lab('partition', name, `${name}-${firstPort + 1}`);
+      await user.keys(name, 'write', 'first');
+      expect(Number(await ask(name, firstPort + 1, 'DBSIZE'))).toBe(0);
+      await user.lab('heal', name);
+      await user.lab('start', name, '--wait');
 
-    await user.lab('failover', name);
-    expect(await ask(name, firstPort + 1, 'ROLE')).toMatch(/^master/);
-    await user.keys(name, 'read', 'first');
+      await user.lab('failover', name);
+      expect(await ask(name, firstPort + 1, 'ROLE')).toMatch(/^master/);
+      await user.keys(name, 'read', 'first');
 
-    await user.lab('stop', name);
-    await user.lab('start', name, '--wait');
-    await user.ping(firstPort, 2);
-    await user.keys(name, 'read', 'first');
+      await user.lab('stop', name);
+      await user.lab('start', name, '--wait');
+      await user.ping(firstPort, 2);
+      await user.keys(name, 'read', 'first');
 
-    await user.lab('backup', name, name);
-    onTestFinished(async () => void (await user.lab('remove-backup', name)));
-    await user.keys(name, 'write', 'second');
-    await user.lab('apply', name, '--replicas', '2', '--set', 'maxmemoryMb=64');
-    await user.ping(firstPort, 3);
-    expect(await ask(name, firstPort + 2, 'CONFIG', 'GET', 'maxmemory')).toContain(`${64 * 2 ** 20}`);
-    await user.keys(name, 'read', 'second');
+      await user.lab('backup', name, name);
+      onTestFinished(async () => void (await user.lab('remove-backup', name)));
+      await user.keys(name, 'write', 'second');
+      await user.lab('apply', name, '--replicas', '2', '--set', 'maxmemoryMb=64');
+      await user.ping(firstPort, 3);
+      expect(await ask(name, firstPort + 2, 'CONFIG', 'GET', 'maxmemory')).toContain(`${64 * 2 ** 20}`);
+      await user.keys(name, 'read', 'second');
 
-    await user.lab('down', name);
-    await user.lab('restore', name, name, '--create');
-    await user.ping(firstPort, 2);
-    await user.keys(name, 'read', 'first');
-  });
+      await user.lab('down', name);
+      await user.lab('restore', name, name, '--create');
+      await user.ping(firstPort, 2);
+      await user.keys(name, 'read', 'first');
+    },
+  );
 
   test('Sentinel: create, fail over, and a drill', LONG, async () => {
     const quick = Object.entries(quickFailover(5000)).flatMap(([field, ms]) => ['--set', `${field}=${ms}`]);

@@ -9,6 +9,8 @@ import { type Endpoint, resolveEndpoint } from '../../../../../src/core/docker/c
 import { openTunnel } from '../../../../../src/core/docker/exec/exec';
 import { Failure } from '../../../../../src/core/model/failure';
 import { containerOf } from '../../../../../src/core/model/topology';
+import { cutOff, reconnect } from '../../../../../src/topologies/partition/cut';
+import { planPartition } from '../../../../../src/topologies/partition/plan-partition';
 import { removeTopology } from '../../../../../src/topologies/removal/remove-topology';
 import { startNodes } from '../../../../../src/topologies/start-stop/lifecycle';
 import { Fixture, work } from '../../../../fixtures/fixture';
@@ -67,6 +69,13 @@ async function lifeOn(find: () => Promise<Endpoint>): Promise<void> {
       .split('\r\n');
     expect(said).toBe('+PONG');
     tunnel.destroy();
+
+    const task = { monitor: fixture.monitor, operation: work() };
+    await cutOff(task, planPartition(made, [replica.id]));
+    await fixture.run(master, 'SET', 'during', 'the cut');
+    expect(await fixture.run(replica, 'EXISTS', 'during')).toBe(0);
+    await reconnect(fixture.monitor, made.id, task.operation);
+    await expect.poll(() => fixture.run(replica, 'EXISTS', 'during'), { timeout: 10_000 }).toBe(1);
 
     // Nobody lists: the engine's own events tell.
     await engine.docker.getContainer(containerOf(replica).id).kill();

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import type { TimelineEntry } from '../../../../src/core/activity/entry';
+import { existing } from '../../../../src/core/model/failure';
 import type { NodeSnapshot } from '../../../../src/core/model/snapshot';
 import type { Shape, Spec } from '../../../../src/core/model/spec';
 import { render, text } from '../../../../src/core/model/text';
@@ -95,11 +96,11 @@ async function watched(shape: Shape, image: string, changes = QUICK[shape]) {
         replicas.map(now).find((one) => observedRole(one) === 'master'),
       ),
     async report(): Promise<TimelineEntry> {
-      const entry = await lab.see(id, 'the loss', 40_000, () => reports()[0]);
-      // No second entry follows with the next polls.
+      const first = await lab.see(id, 'the loss', 40_000, () => reports()[0]);
+      // The next polls may add a count to that entry, but no second entry.
       await sleep(2000);
-      expect(reports().map(({ what }) => render(what))).toEqual([render(entry.what)]);
-      return entry;
+      expect(reports().map((entry) => entry.id)).toEqual([first.id]);
+      return existing(reports()[0]);
     },
   };
 }

@@ -18,6 +18,7 @@ interface Stream {
   readonly history: WriteHistory;
   /** What it had received as a replica, before it was promoted. */
   readonly followed: WriteHistory | undefined;
+  readonly firstReplyAt: number;
   reply: DataAnswer;
   counters: WriteCounters;
   hadReplicas: boolean;
@@ -72,6 +73,10 @@ const WRITING_MS = 1500;
 
 const isWriting = ({ wrote, reply }: Stream): boolean =>
   wrote !== undefined && reply.at - wrote[1] <= WRITING_MS;
+
+/** A promotion can be seen before the exit that led to it, so only a later reply proves that there were two masters. */
+const hasRepliedSincePromotion = ({ heir, reply }: Stream): boolean =>
+  heir !== undefined && reply.at >= heir.stream.firstReplyAt;
 
 const isMaster = ({ reply, exit }: Stream): boolean => reply.replication.role === 'master' && !exit;
 
@@ -210,6 +215,7 @@ export class LossWatch {
       isAuthor: replication.role === 'master',
       history: new WriteHistory(counters.offset, writes),
       followed: continues ? known.history : undefined,
+      firstReplyAt: answer.at,
       reply: answer,
       counters,
       hadReplicas: hasReplicas,
@@ -326,7 +332,7 @@ export class LossWatch {
             ...loss,
             heir: heir.stream.node,
             writes: { least },
-            wasSplit: stream.isCutOff || stream.heir !== undefined,
+            wasSplit: stream.isCutOff || hasRepliedSincePromotion(stream),
           }
         : undefined;
     }

@@ -215,6 +215,16 @@ describe('a master that goes on beside its heir', () => {
     expect(soleWrites()).toEqual({ least: 320, most: 320 });
   });
 
+  test('is not blamed for a split brain if it had crashed before, and its exit is seen after the promotion', () => {
+    write(2, 50, old, heir);
+    write(2, 50, old);
+    heir.promote();
+    poll([heir]);
+    old.exitCode = 137;
+    poll();
+    expect(losses).toMatchObject([{ kind: 'crashed', wasSplit: false, writes: { least: 100 } }]);
+  });
+
   test('blames the split brain if it is killed, and names the backup that its start makes', () => {
     splitBrain();
     old.exitCode = 137;
